@@ -451,6 +451,15 @@ bool shell_begin_entry_point(struct shell *sh)
     return true;
 }
 
+static unsigned own_health_problems(const struct shell *sh)
+{
+    bool cannot_store =
+        sh->persist.error[0] != '\0' || journal_disk_of(sh->replica.j, sh->base.cfg.self).is_hung;
+
+    return (sh->inventory.failed ? 1u << AIL_BLIND : 0) | (cannot_store ? 1u << AIL_UNSTORED : 0) |
+           load_exhausted_resources(&sh->load);
+}
+
 void shell_run_pending_work(struct shell *sh)
 {
     bool more = true;
@@ -465,8 +474,7 @@ void shell_run_pending_work(struct shell *sh)
         driver_run_journal_timers(&sh->driver);
         driver_deliver_io_results(&sh->driver);
         witness_pulse_exchange_notes(&sh->witness_pulse);
-        sh->presence.exhausted = load_exhausted_resources(&sh->load);
-        if (presence_refresh_if_due(&sh->presence, sh->inventory.failed, sh->persist.error[0] != '\0')) {
+        if (presence_refresh_if_due(&sh->presence, own_health_problems(sh))) {
             decider_wake(&sh->decider);
         }
         fence_prestart_for_suspect_nodes(&sh->doubt);

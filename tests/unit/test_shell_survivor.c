@@ -196,10 +196,10 @@ static void quorum_delayed_by_a_slow_witness_disk_is_not_treated_as_a_network_ou
         k.ring_ms = cases[i].ring_ms;
         k.sh->base.now += k.sh->replica.st->opt.rejoin_grace_ms;
         presence_on_membership(p, NODE_BIT(1), NODE_BIT(1), false);
-        (void)presence_refresh_if_due(p, false, false);
+        (void)presence_refresh_if_due(p, 0);
         k.sh->base.now += cases[i].without_quorum_ms;
         presence_on_membership(p, NODE_BIT(1), NODE_BIT(1), true);
-        (void)presence_refresh_if_due(p, false, false);
+        (void)presence_refresh_if_due(p, 0);
         assert_int_equal((p->world.coming & PEER) != 0, cases[i].was_outage);
         assert_int_equal((p->world.straggling & PEER) != 0, cases[i].was_outage);
         kit_close(&k);
@@ -217,17 +217,17 @@ static void a_peer_gets_time_to_rejoin_after_an_outage_in_which_corosync_kept_qu
     p = &k.sh->presence;
     k.sh->base.now += k.sh->replica.st->opt.restart_grace_ms;
     k.sh->replica.j->wit.here = false;
-    (void)presence_refresh_if_due(p, false, false);
+    (void)presence_refresh_if_due(p, 0);
     k.sh->base.now += 10000;
-    (void)presence_refresh_if_due(p, false, false);
+    (void)presence_refresh_if_due(p, 0);
     assert_int_equal(p->world.coming & PEER, 0);
 
     k.sh->replica.j->wit.here = true;
-    assert_true(presence_refresh_if_due(p, false, false));
+    assert_true(presence_refresh_if_due(p, 0));
     assert_int_equal(p->world.coming & PEER, PEER);
 
     k.sh->base.now += k.sh->replica.st->opt.restart_grace_ms;
-    (void)presence_refresh_if_due(p, false, false);
+    (void)presence_refresh_if_due(p, 0);
     assert_int_equal(p->world.coming & PEER, 0);
     kit_close(&k);
 }

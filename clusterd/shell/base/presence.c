@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define CHECK_INTERVAL_MS 1000 /* interval of checks and health reports, as in observer.c */
 /* A problem counts after this time, and expires this long after its last report. */
@@ -33,16 +34,16 @@ static bool condition_has_lasted_long_enough(const struct presence *p, uint64_t 
     return holds_now && p->base->now >= *since_ms + UNHEALTHY_MS;
 }
 
-static void send_health_report(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable)
+static void send_health_report(struct presence *p, unsigned problem_bits)
 {
-    struct journal_disk disk = journal_disk_of(p->local->j, p->base->cfg.self);
-    uint8_t text[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, (uint8_t)p->exhausted};
+    const unsigned blind = 1u << AIL_BLIND, unstored = 1u << AIL_UNSTORED;
+    uint8_t text[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, (uint8_t)(problem_bits & ~(blind | unstored))};
 
-    if (condition_has_lasted_long_enough(p, &p->blind_ms, libvirt_unresponsive)) {
-        text[2] |= 1u << AIL_BLIND;
+    if (condition_has_lasted_long_enough(p, &p->blind_ms, (problem_bits & blind) != 0)) {
+        text[2] |= blind;
     }
-    if (condition_has_lasted_long_enough(p, &p->unstored_ms, journal_unwritable || disk.is_hung)) {
-        text[2] |= 1u << AIL_UNSTORED;
+    if (condition_has_lasted_long_enough(p, &p->unstored_ms, (problem_bits & unstored) != 0)) {
+        text[2] |= unstored;
     }
     /* If no coordinator is in contact, send the report even without a problem. Its delivery shows that
      * corosync still works (S2). */
@@ -62,11 +63,7 @@ static bool has_reported_problem(const struct presence *p, uint32_t node, enum h
 
 static uint64_t silent_since_ms(const struct presence *p, uint32_t node)
 {
-    uint64_t heard = p->peer[node].heard_ms, came = p->peer[node].came_ms;
-
-    heard = heard > came ? heard : came;
-    heard = heard > p->base->awake_ms ? heard : p->base->awake_ms;
-    return heard > p->formed_ms ? heard : p->formed_ms;
+    return MAX(MAX(p->peer[node].heard_ms, p->peer[node].came_ms), MAX(p->base->awake_ms, p->formed_ms));
 }
 
 /* Returns true if the node's daemon has been silent for SILENT_MS. Only a daemon that sends messages
@@ -332,7 +329,7 @@ static bool worlds_are_equal(const struct world *a, const struct world *b)
            memcmp(a, b, offsetof(struct world, witness)) == 0;
 }
 
-bool presence_refresh_if_due(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable)
+bool presence_refresh_if_due(struct presence *p, unsigned problem_bits)
 {
     bool has_witness_vote = journal_witness_favours(p->local->j);
     struct world w = p->world;
@@ -344,7 +341,7 @@ bool presence_refresh_if_due(struct presence *p, bool libvirt_unresponsive, bool
     p->has_witness_vote = has_witness_vote;
     if (p->base->now >= p->said_ms + CHECK_INTERVAL_MS) {
         p->said_ms = p->base->now;
-        send_health_report(p, libvirt_unresponsive, journal_unwritable);
+        send_health_report(p, problem_bits);
     }
     p->look_ms = p->said_ms + CHECK_INTERVAL_MS; /* a check between reports does not delay the next */
     compute_presence_and_health(p, &w);

@@ -71,14 +71,12 @@ struct presence {
     /* Since when libvirt has been unresponsive, and since when the journal has been unwritable. Each is 0
      * while this node does not have that problem. */
     uint64_t blind_ms, unstored_ms;
-    unsigned exhausted; /* what this host has run out of, as bits of enum health_problem */
 };
 
 void presence_fini(struct presence *p);
-/* Recomputes the world when due, and reports this node's health to the others. `libvirt_unresponsive` means
- * that libvirt does not respond, `journal_unwritable` that the journal cannot be written. Returns true if the
- * world has changed. */
-bool presence_refresh_if_due(struct presence *p, bool libvirt_unresponsive, bool journal_unwritable);
+/* Recomputes the world when due, and reports this node's health to the others. `problem_bits` are its current
+ * problems, as bits of enum health_problem. Returns true if the world has changed. */
+bool presence_refresh_if_due(struct presence *p, unsigned problem_bits);
 uint64_t presence_next_wakeup_ms(const struct presence *p);
 void presence_on_membership(struct presence *p, node_set daemon_nodes, node_set corosync_nodes, bool quorate);
 void presence_note_message(struct presence *p, uint32_t sender);
