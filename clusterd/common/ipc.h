@@ -20,7 +20,7 @@
 #define IPC_MORE_ID     3 /* header.id of an answer's piece that others follow */
 #define IPC_ANSWER_ID   2 /* header.id of an answer; header.error is 0, the JSON says what went wrong */
 
-/* A client connects anew if its last request is older than IPC_REUSE_MS. So the daemon, when it runs out of
+/* A client reconnects if its last request is older than IPC_REUSE_MS. So the daemon, when it runs out of
  * connections, can close those that have been idle for IPC_IDLE_MS without losing a request. */
 #define IPC_REUSE_MS 1000
 #define IPC_IDLE_MS  3000

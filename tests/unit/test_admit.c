@@ -194,7 +194,7 @@ static void disks_must_lie_on_shared_volumes(void **unused)
             RC_REFUSED, "network disk 'rbd:' does not belong to any cluster volume", "rbd:POOL");
     refused(HEAD MEMORY "<devices><disk type='file'/></devices></domain>", RC_BAD_INPUT, "has no <source>",
             "");
-    /* What is only read may lie on hosts. */
+    /* Read-only files may be local to each host. */
     assert_int_equal(parse(based), 0);
     domain_vm_fini(&d);
     refused(HEAD MEMORY "<os firmware='efi'><type>hvm</type></os></domain>", RC_REFUSED, "UEFI", "<nvram>");
