@@ -75,7 +75,9 @@ int apply_host_reboot_timeout(struct apply *a)
     struct vm *const *timed = state_subset(a->s, VMS_TIMED, &n);
 
     for (unsigned i = 0; i < n; i++) {
-        if (timed[i]->room.awaited_host != 0 && name_hash(timed[i]->name) == a->e->id) {
+        uint32_t host = timed[i]->room.awaited_host;
+
+        if (host != 0 && host == a->e->index && name_hash(timed[i]->name) == a->e->id) {
             state_touch(a->s, timed[i]);
             timed[i]->room.awaited_host = 0;
             return 0;
