@@ -532,7 +532,8 @@ static void check_given_up(struct host *h)
     }
 }
 
-/* A14: while nobody knows whose state is right its coordinator decides nothing, and no time is over. */
+/* A14: while nobody knows whose state is right its coordinator decides nothing, and no time is over. A clock
+ * step does not depend on the state, and must precede the next entry of any kind. */
 static void check_disputed(struct host *h)
 {
     const struct jlog *log = &h->sh->replica.j->log;
@@ -546,7 +547,7 @@ static void check_disputed(struct host *h)
             event_decode(&e, entry->payload, entry->len, NULL) != 0) {
             continue;
         }
-        if (event_who(e.kind) == 'D' && e.session == h->session) {
+        if (event_who(e.kind) == 'D' && e.kind != EV_CLOCK_STEP && e.session == h->session) {
             fail("A14: %s decides entry %llu, and nobody knows whose state is right", h->name,
                  (unsigned long long)i);
         }
