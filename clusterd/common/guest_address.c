@@ -223,23 +223,41 @@ static void append_netplan_list(char *out, const char *list, enum guest_address_
     }
 }
 
+/* cloud-init passes `on-link` only to netplan. For a gateway outside the subnet, ifupdown needs the key
+ * gateway4 or gateway6, and systemd-networkd a direct route. Those keys are deprecated, and can occur only
+ * once, so all other gateways get a default route. */
+static void append_gateways(char *out, const char *list)
+{
+    char routes[GUEST_NETWORK_CONFIG_SIZE] = "";
+    bool has_key[2] = {false, false};
+    struct guest_address one;
+
+    for (const char *at = list; guest_address_parse_next_item(&at, &one);) {
+        const char *any = one.six ? "::" : "0.0.0.0";
+        const bool is_outside = one.kind == GUEST_GATEWAY && locate_gateway(list, one) < ON_SUBNET;
+
+        if (is_outside) { /* cloud-init fails on a route without `via` */
+            append_format(routes, "    - {to: '%s/%d', via: '%s', scope: link}\n", one.text,
+                          one.six ? 128 : 32, any);
+        }
+        if (is_outside && !has_key[one.six]) {
+            append_format(out, "    gateway%d: '%s'\n", one.six ? 6 : 4, one.text);
+            has_key[one.six] = true;
+        } else if (one.kind == GUEST_GATEWAY) {
+            append_format(routes, "    - {to: '%s/0', via: '%s'}\n", any, one.text);
+        }
+    }
+    if (routes[0] != '\0') {
+        append_format(out, "    routes:\n%s", routes);
+    }
+}
+
 void guest_address_format_network_config(const char *list, const char *mac,
                                          char out[GUEST_NETWORK_CONFIG_SIZE])
 {
-    struct guest_address one;
-    const char *at = list;
-    bool any = false;
-
     out[0] = '\0';
     append_format(out, "version: 2\nethernets:\n  card0:\n    match: {macaddress: '%s'}\n", mac);
     append_netplan_list(out, list, GUEST_ADDRESS, "    addresses:\n", "    ");
-    while (guest_address_parse_next_item(&at, &one)) {
-        if (one.kind == GUEST_GATEWAY) {
-            append_format(out, "%s    - {to: '%s', via: '%s'%s}\n", any ? "" : "    routes:\n",
-                          one.six ? "::/0" : "0.0.0.0/0", one.text,
-                          locate_gateway(list, one) < ON_SUBNET ? ", on-link: true" : "");
-            any = true;
-        }
-    }
+    append_gateways(out, list);
     append_netplan_list(out, list, GUEST_DNS, "    nameservers:\n      addresses:\n", "      ");
 }

@@ -79,15 +79,24 @@ static void a_guest_address_that_cannot_work_is_refused(void **state)
     }
 }
 
-static void only_a_gateway_outside_the_subnet_is_on_link(void **state)
+static void only_a_gateway_outside_the_subnet_gets_a_direct_route(void **state)
 {
     char config[GUEST_NETWORK_CONFIG_SIZE];
 
     (void)state;
     guest_address_format_network_config("203.0.113.15/32,gateway=198.51.100.1,fd00::5/64,gateway=fd00::1",
                                         "m", config);
-    assert_non_null(strstr(config, "via: '198.51.100.1', on-link: true}"));
-    assert_non_null(strstr(config, "via: 'fd00::1'}"));
+    assert_string_equal(strstr(config, "    gateway"),
+                        "    gateway4: '198.51.100.1'\n"
+                        "    routes:\n"
+                        "    - {to: '198.51.100.1/32', via: '0.0.0.0', scope: link}\n"
+                        "    - {to: '::/0', via: 'fd00::1'}\n");
+    guest_address_format_network_config("fd00::5/128,gateway=fd01::1,gateway=fd02::1", "m", config);
+    assert_string_equal(strstr(config, "    gateway"), "    gateway6: 'fd01::1'\n"
+                                                       "    routes:\n"
+                                                       "    - {to: 'fd01::1/128', via: '::', scope: link}\n"
+                                                       "    - {to: 'fd02::1/128', via: '::', scope: link}\n"
+                                                       "    - {to: '::/0', via: 'fd02::1'}\n");
 }
 
 static void a_file_name_that_is_not_utf8_is_made_valid_for_json_and_xml(void **state)
@@ -148,7 +157,7 @@ int main(void)
         cmocka_unit_test(an_ssh_public_key_truncated_at_any_length_is_refused),
         cmocka_unit_test(text_before_an_ssh_key_is_refused_unless_sshd_knows_it_as_options),
         cmocka_unit_test(a_guest_address_that_cannot_work_is_refused),
-        cmocka_unit_test(only_a_gateway_outside_the_subnet_is_on_link),
+        cmocka_unit_test(only_a_gateway_outside_the_subnet_gets_a_direct_route),
         cmocka_unit_test(a_file_name_that_is_not_utf8_is_made_valid_for_json_and_xml),
         cmocka_unit_test(user_data_is_refused_only_if_cloud_init_would_ignore_it),
         cmocka_unit_test(an_import_url_is_shown_without_its_credentials_and_query),
