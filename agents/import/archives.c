@@ -15,6 +15,10 @@
 #define TAR_CHECKSUM_LEN 8
 #define PIECE_SIZE       (256 * 1024)
 
+/* The errors for a file that may be intact. libarchive has no codes for them, and no option to raise zstd's
+ * window limit of 128 MiB. */
+#define BEYOND_LIBARCHIVE "*@(support|encrypt|passphrase|memory|codec|options)*"
+
 #define MAGIC(bytes) bytes, sizeof(bytes) - 1
 
 /* libarchive gets to see a file only with the one reader that its signature selects. */
@@ -123,10 +127,11 @@ static int reject(const struct reader *r, struct err *e)
     if (r->read_error.rc != RC_OK) {
         return err_set(e, r->read_error.rc, "%s", r->read_error.msg);
     }
-    if (cause != NULL && untrusted_name_matches(cause, "*@(support|encrypt|passphrase)*")) {
+    if (cause != NULL && untrusted_name_matches(cause, BEYOND_LIBARCHIVE)) {
         (void)err_set(e, RC_BAD_INPUT, "cannot unpack '%s': %s", printable(r->file->name).text,
                       printable(cause).text);
-        err_hint(e, "unpack it with another program, such as 7z, and name the file that it contains");
+        err_hint(e, "unpack it first with another program, such as %s, and name the file that it contains",
+                 untrusted_name_matches(cause, "zstd*") ? "zstd -d --long=31" : "7z");
         return RC_BAD_INPUT;
     }
     (void)err_set(e, RC_BAD_INPUT, "'%s' is incomplete or damaged: %s", printable(r->file->name).text,
