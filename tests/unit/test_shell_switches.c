@@ -35,6 +35,24 @@ static void a_node_without_quorum_marks_the_images_that_its_vms_have_left(void *
     kit_close(&k);
 }
 
+/* N2: if the host went off first, it would count as lost, and be fenced while it boots. */
+static void a_hung_check_does_not_delay_an_empty_node_that_leaves(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    k.sh->base.cfg.libvirt_run_dir = "/run/libvirt/qemu";
+    shell_look(k.sh);
+    r = kit_find(&k, "switches");
+    assert_non_null(r);
+    shell_leave(k.sh);
+    kit_pass(&k, 500);
+    assert_true(r->cancelled);
+    kit_close(&k);
+}
+
 #define LEFT "left,vda,0,0,/dev/vg/old;successor,raw,0,0,/dev/vg/new;"
 
 static void a_vm_restarts_only_after_its_record_lists_a_left_disk_without_a_marker(void **state)
@@ -61,6 +79,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_without_quorum_marks_the_images_that_its_vms_have_left),
+        cmocka_unit_test(a_hung_check_does_not_delay_an_empty_node_that_leaves),
         cmocka_unit_test(a_vm_restarts_only_after_its_record_lists_a_left_disk_without_a_marker),
     };
 

@@ -188,9 +188,9 @@ static bool may_start_inventory(const struct inventory *inv)
            !proposal_waits(inv->proposals, EV_NODE_UP);
 }
 
-/* During this daemon's shutdown, cancels definition comparisons and a hung inventory, if this node has no
- * VMs (N2). The exit waits for all programs, so a hung libvirt would delay it until the host powers off
- * and counts as lost. */
+/* During this daemon's shutdown, cancels the checks of definitions and disks, and a hung inventory, if this
+ * node has no VMs (N2). The exit waits for all programs, so a hung libvirt or volume would delay it until
+ * the host powers off and counts as lost. */
 static void cancel_vm_checks_for_daemon_exit(struct inventory *inv)
 {
     if (node_holds_vms(inv->local->st, inv->base->cfg.self) || departure_needs_inventory(inv) ||
@@ -198,6 +198,7 @@ static void cancel_vm_checks_for_daemon_exit(struct inventory *inv)
         return;
     }
     runs_cancel_by_purpose(inv->runs, RUN_FOLLOW);
+    runs_cancel_by_purpose(inv->runs, RUN_SWITCHES);
     if (inv->runs->inventory && inv->base->now >= inv->last_ms + HANGS_MS) {
         runs_cancel_by_purpose(inv->runs, RUN_INVENTORY);
     }

@@ -43,7 +43,7 @@ void switches_check_if_due(struct switches *s)
 
 void switches_on_agent_done(struct switches *s, struct run *r, const struct run_result *res)
 {
-    bool has_failed = !res->started || res->timed_out || res->code != 0;
+    bool has_failed = !r->cancelled && (!res->started || res->timed_out || res->code != 0);
 
     if (has_failed && !s->has_failed) {
         base_log(s->runs->base, LOG_L_WARNING,
