@@ -775,6 +775,42 @@ static void who_has_missed_entries_says_nothing_of_votes(void **state)
     kit_close(&k);
 }
 
+/* A9: node 2 has the newest journal, and a full disk. Returns the votes that corosync is told to expect. */
+static unsigned expected_beside_full_disk(node_set present)
+{
+    static const uint8_t report[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, 1U << AIL_UNSTORED};
+    struct jmsg m = {
+        .type = JMSG_HELLO, .cluster.lo = 12, .from = 2, .incarnation = 12, .session = 72, .term = 1};
+    struct journal_load l = kit_stored(3, FEATURE_LEVEL);
+    struct buf b = BUF_INIT;
+    unsigned expected;
+    struct kit k;
+
+    assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
+    shell_view(k.sh, present, present, false, 2);
+    m.held_term = m.held_index = m.hello.last_term = 1;
+    m.hello.last_index = 9;
+    jmsg_write(&b, &m);
+    shell_message(k.sh, 2, b.data, b.len);
+    buf_fini(&b);
+    kit_pass(&k, 5000);
+    assert_int_equal(k.expects, 0);
+    for (int s = 0; s < 5; s++) {
+        shell_message(k.sh, 2, report, sizeof report);
+        kit_pass(&k, 1000);
+    }
+    expected = k.expects;
+    kit_close(&k);
+    return expected;
+}
+
+static void a_full_disk_does_not_keep_a_healthy_majority_from_its_quorum(void **state)
+{
+    (void)state;
+    assert_int_equal(expected_beside_full_disk(7), 3);
+    assert_int_equal(expected_beside_full_disk(3), 0); /* S2: this node alone is no majority */
+}
+
 /* L1: the quorum was forced by this node alone, its disk was full for a while, and corosync counts its whole
  * list again: nobody has gone on without it. */
 static void whose_vote_alone_counts_has_missed_nothing(void **state)
@@ -1241,6 +1277,7 @@ int main(void)
         cmocka_unit_test(a_leaving_node_waits_for_a_slow_ring),
         cmocka_unit_test(corosync_expects_the_votes_of_the_members),
         cmocka_unit_test(corosync_expects_one_vote_if_the_witness_stands_in),
+        cmocka_unit_test(a_full_disk_does_not_keep_a_healthy_majority_from_its_quorum),
         cmocka_unit_test(whose_vote_alone_counts_has_missed_nothing),
         cmocka_unit_test(who_has_missed_entries_says_nothing_of_votes),
         cmocka_unit_test(an_old_set_has_no_majority),

@@ -321,20 +321,33 @@ static bool expected_votes_too_high(const struct members *ms)
     return !ms->presence->quorate && ms->base->p.member.ctx != NULL && 2 * present > votes;
 }
 
+/* Returns the present nodes that cannot write their journal, if the others have a majority without them.
+ * Such a node lowers no votes, and the others would do so if it were absent. */
+static node_set dispensable_nodes_without_journal(const struct members *ms)
+{
+    node_set unstored = ms->presence->world.unstored;
+    unsigned votes, others = local_state_count_votes(ms->local, ms->presence->group & ~unstored, &votes);
+
+    return 2 * others > votes ? unstored : 0;
+}
+
 /* Returns true if this node's journal is the newest one present. A node that missed entries might not know
  * of added voters, and could mistake a minority for a quorum (S2). A journal write error does not matter
  * if no other node has a vote. */
 static bool has_newest_journal(const struct members *ms)
 {
     struct journal_status *status = malloc(sizeof *status);
+    node_set dispensable = dispensable_nodes_without_journal(ms);
     bool newest = status != NULL, others = false;
 
     if (newest) {
         journal_status(ms->local->j, status);
         for (size_t i = 0; i < status->n_peers; i++) {
             const struct journal_peer_status *p = &status->peers[i];
+            bool is_dispensable = p->member.kind == JOURNAL_NODE && p->member.node <= NODES_MAX &&
+                                  (dispensable & NODE_BIT(p->member.node)) != 0;
 
-            newest = newest && !(p->present && p->ahead);
+            newest = newest && !(p->present && p->ahead && !is_dispensable);
             others = others || (p->member.kind == JOURNAL_NODE && p->member.node != ms->base->cfg.self &&
                                 p->member.votes > 0);
         }
