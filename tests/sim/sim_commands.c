@@ -161,6 +161,7 @@ static void op_vm(struct event *e, const struct state *st)
         }
         if (chance(800)) {
             event_put(e, "on_hang", "reset");
+            event_put(e, "freeze", chance(500) ? "auto" : "no"); /* auto is refused at level 10 */
             event_put(e, "storage_loss", chance(300) ? "wait" : chance(500) ? "move" : "default");
         }
     } else {

@@ -38,6 +38,9 @@ static void wish_option(struct event *e)
     switch (draw(7)) {
     case 0:
         event_putf(e, "starts_per_node", "%u", (unsigned)between(1, 4));
+        if (chance(500)) {
+            event_put(e, "storage_loss", "migrate"); /* refused at level 10 */
+        }
         break;
     case 1:
         if (chance(200)) {

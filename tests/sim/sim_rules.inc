@@ -332,7 +332,6 @@
 {"op-end operation: no VM disks remain on the volume", false},
 {"op-end operation: the VM did not reach the external host*|op-end operation: the VM is not on the target host outside the cluster*", true},
 {"op-end operation: the VM stopped while its disks were being copied; it will start from the old disks", false},
-{"vm-add rejected: _ requires feature level #, but the cluster is at level #", false},
 {"vm-add rejected: disk _ of VM _ is on volume _, which is being drained", true},
 {"vm-hand-over rejected: VM _ is busy with *|vm-hand-over rejected: VM _ is busy: *", false},
 {"vm-hand-over rejected: VM _ is *", false},
