@@ -499,9 +499,10 @@ struct result_row {
     X(feature, .to = TO_HOST)  /* the host lacks a hardware or QEMU feature that the VM needs */             \
     X(unopened, .to = TO_HOST) /* the VM runs elsewhere, so its images were not read */                      \
     X(backing, .to = TO_HOST, .repeats = true) /* a backing file outside the volumes */                      \
-    X(unfit, .to = TO_HOST)                    /* this and the next two: enum start_finding */               \
+    X(unfit, .to = TO_HOST)                    /* this and the next three: enum start_finding */             \
     X(missing, .to = TO_HOST)                                                                                \
     X(empty_drive, .to = TO_HOST)                                                                            \
+    X(degraded_by, .to = TO_HOST, .level = 11)                                                               \
     X(base_image, .to = TO_SHELL)  /* a backing file of a VM that is off */                                  \
     X(unfit_cpu, .to = TO_SHELL)   /* like `unfit`, unless the cluster chooses the CPU model */              \
     X(fingerprint, .to = TO_SHELL) /* changes if the result of `processors` might have changed */            \

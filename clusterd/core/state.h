@@ -632,6 +632,7 @@ enum start_finding {
     FINDING_UNFIT_HOST,   /* it would fail on the reporting node */
     FINDING_MISSING_FILE, /* it would fail everywhere, because a file on a volume is missing */
     FINDING_EMPTY_DRIVE,  /* it would leave a drive empty */
+    FINDING_DEGRADED,     /* the VM starts on the reporting node, but lacks something there. Level 11. */
     START_FINDINGS
 };
 struct vm_readiness {

@@ -112,6 +112,7 @@ enum severity {
     X(VM_BLOCKS_DRAIN, "vm-blocks-drain", INFO) \
     X(VM_TIED_TO_HOST, "vm-tied-to-host", RISK) /* needs a disk, file or device that some nodes lack */ \
     X(VM_CANNOT_FAIL_OVER, "vm-cannot-fail-over", RISK) /* no other node could restart it */ \
+    X(VM_DEGRADED, "vm-degraded-on-node", RISK) /* it starts on a node, but lacks something there */ \
     X(MEDIUM_MISSING, "medium-missing", INFO) /* a VM would start with an empty drive */ \
     X(VM_CANNOT_MIGRATE, "vm-cannot-migrate", INFO) /* neither live nor quick migration is possible */ \
     X(VM_STATE_UNKNOWN, "vm-state-unknown", DOWN) /* its node responds, but cannot tell if it runs */ \

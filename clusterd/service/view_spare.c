@@ -369,6 +369,29 @@ static void report_missing_media(const struct view *v, struct json_object *list)
     }
 }
 
+static void report_degraded_nodes(const struct view *v, struct json_object *list)
+{
+    size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+
+    for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
+        const struct vm *vm = v->s->vm[i];
+        const node_set own = vm->readiness.reporters[FINDING_DEGRADED] & vm_claim_set(vm);
+        const node_set nodes =
+            own != 0 ? own : vm->readiness.reporters[FINDING_DEGRADED] & place_possible(vm);
+        char names[TEXT_SIZE];
+
+        if (nodes == 0 || readiness_finding(v->s, vm, FINDING_DEGRADED) == NULL) {
+            continue;
+        }
+        (void)view_names_text(v, nodes, names, sizeof names);
+        view_put_problem(list, PROBLEM_VM_DEGRADED, vm->name,
+                         own != 0 ? "fix the cause on that host, or migrate the VM to another node"
+                                  : "fix the cause; until then, the VM goes there only as a last resort",
+                         "VM '%s' %s degraded on %s: %s", vm->name, own != 0 ? "is" : "would be", names,
+                         vm->readiness.finding[FINDING_DEGRADED]);
+    }
+}
+
 void view_restart_problems(const struct view *v, struct json_object *list)
 {
     struct restart_problems p = {.s = v->s};
@@ -378,4 +401,5 @@ void view_restart_problems(const struct view *v, struct json_object *list)
         report_collected_vms(v, &p, list);
     }
     report_missing_media(v, list);
+    report_degraded_nodes(v, list);
 }

@@ -33,6 +33,7 @@ enum place_ground {
     GROUND_CHECK,
     GROUND_UPLINK,
     GROUND_CAN_START,
+    GROUND_NOT_DEGRADED,
     GROUND_ASIDE,
 };
 

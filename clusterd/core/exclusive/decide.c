@@ -46,16 +46,18 @@ static unsigned count_fitting_vms(const struct decide *d, const struct volume *v
     return n;
 }
 
-static node_set doubtful_nodes_of_volume(const struct decide *d, const struct volume *v)
+/* Leaves out, if possible, the nodes where a VM of the volume might not start or would be degraded. */
+static node_set avoid_last_resorts(const struct decide *d, const struct volume *v, node_set nodes)
 {
-    node_set nodes = 0;
+    node_set doubtful = 0, degraded = 0;
 
     for (unsigned i = 0; i < d->s->vms; i++) {
         if (vm_on_volume_should_run(d->s->vm[i], v)) {
-            nodes |= place_doubtful_nodes(d, d->s->vm[i]);
+            doubtful |= place_doubtful_nodes(d, d->s->vm[i]);
+            degraded |= d->s->vm[i]->readiness.reporters[FINDING_DEGRADED];
         }
     }
-    return nodes;
+    return avoid_if_possible(avoid_if_possible(nodes, doubtful), degraded);
 }
 
 /* Returns the node that can run the most of the volume's VMs, with free memory breaking ties, or 0 if `nodes`
@@ -69,7 +71,7 @@ static uint32_t choose_best_node_for_volume(const struct decide *d, const struct
 
     *fitting_vms = *total_vms = 0;
     nodes = avoid_if_possible(nodes, v->failed);
-    nodes = avoid_if_possible(nodes, doubtful_nodes_of_volume(d, v));
+    nodes = avoid_last_resorts(d, v, nodes);
     nodes = avoid_if_possible(nodes, d->unsteady);
     for (node_set left = nodes; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;

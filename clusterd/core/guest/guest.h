@@ -98,6 +98,9 @@ int apply_node_stp(struct apply *a);
 /* Returns the first of the VM's networks whose bridge on the node delays a new port because of STP, or NULL.
  */
 const char *vm_find_network_with_stp_delay(const struct state *s, const struct vm *vm, uint32_t node);
+/* Whether the running VM's move is forced, or necessary because its host shuts down or has lost its storage.
+ */
+bool vm_move_is_last_resort(const struct decide *d, const struct vm *vm);
 /* Returns a network that rules out moving the running VM to the node, because it works where the VM is and
  * has no uplink there. Returns NULL if there is none, or if the move is forced or a last resort. */
 const char *vm_find_network_lost_by_move(const struct decide *d, const struct vm *vm, uint32_t to);

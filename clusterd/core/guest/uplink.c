@@ -110,9 +110,7 @@ static bool op_or_parent_may_take_vm_off_network(const struct state *s, const st
     return op_may_take_vm_off_network(o) || (o != NULL && op_may_take_vm_off_network(state_op(s, o->parent)));
 }
 
-/* Whether the VM's move is forced, or is a last resort because its host shuts down or has lost its storage.
- */
-static bool may_lose_network(const struct decide *d, const struct vm *vm)
+bool vm_move_is_last_resort(const struct decide *d, const struct vm *vm)
 {
     const struct op *o = state_op(d->s, vm->op);
     uint32_t node = vm->claim[0].node;
@@ -146,7 +144,7 @@ const char *vm_find_network_lost_by_move(const struct decide *d, const struct vm
     const char *lost =
         vm->claims != 0 ? find_network_working_only_on_source(d->s, vm, vm->claim[0].node, to) : NULL;
 
-    return lost != NULL && !may_lose_network(d, vm) ? lost : NULL;
+    return lost != NULL && !vm_move_is_last_resort(d, vm) ? lost : NULL;
 }
 
 bool migration_job_takes_vm_off_network(const struct state *s, const struct vm *vm, const struct job *j)

@@ -5,6 +5,7 @@
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
 #include "core/vm/last_run.h"
+#include "core/vm/readiness.h"
 
 /* ---- fields that are lists or nested structures ---- */
 
@@ -335,7 +336,7 @@ static void serialize_readiness(struct codec *c, void *object)
 {
     struct vm_readiness *r = &((struct vm *)object)->readiness;
 
-    for (unsigned i = 0; i < START_FINDINGS; i++) {
+    for (unsigned i = 0; i < readiness_findings_at_level(c->level); i++) {
         serialize_u64(c, &r->reporters[i]);
         if (r->reporters[i] != 0) {
             serialize_heap_string(c, &r->finding[i], EVENT_VALUE_MAX);

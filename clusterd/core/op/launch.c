@@ -2,9 +2,9 @@
  * launch.c - starts a VM or restores its saved state, on behalf of every operation that leaves the VM
  * running.
  */
-#include "core/guest/guest.h"
 #include "core/load/optimize.h"
 #include "core/op/op.h"
+#include "core/placement/placement.h"
 #include "core/rolling/drill.h"
 #include "core/room/room.h"
 #include "core/site/site.h"
@@ -126,7 +126,7 @@ static void launch_on_named_node(struct decide *d, const struct vm *vm, const st
     if (place_fits(d, vm, o->to, &p, &soon, reason)) {
         text_format(why, sizeof why, "node '%s' was requested and can take the VM",
                     decide_node_name(d, o->to));
-        uplink_warn_if_lost(d->s, vm, o->to, why);
+        place_warn_about_node(d->s, vm, o->to, why);
         decide_launch_on_node(d, vm, o->to, why);
         return;
     }

@@ -252,6 +252,12 @@ static bool keeps_its_networks(const struct decide *d, const struct vm *vm, uint
     return false;
 }
 
+void place_warn_about_node(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    uplink_warn_if_lost(s, vm, node, why);
+    readiness_warn_if_degraded(vm, node, why);
+}
+
 bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, const struct place *p, bool *soon,
                 char why[TEXT_SIZE])
 {
@@ -295,7 +301,8 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
         return false;
     }
     if (!volumes_fit(d, vm, node, soon, why) || !keeps_its_networks(d, vm, node, why) ||
-        (!p->alone && vm_cpu_is_incompatible_with_node(d->s, vm, node, why))) { /* REQ-L9 */
+        (!p->alone && vm_cpu_is_incompatible_with_node(d->s, vm, node, why)) || /* REQ-L9 */
+        readiness_bars_move(d, vm, node, why)) {
         return false;
     }
     if (p->need_room && barred(d->s, &d->used, vm, node, p->alone, why) != BAR_NONE) {
@@ -314,7 +321,7 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
     text_format(why, TEXT_SIZE, "eligible: %s of %s memory is free",
                 mib_text(own_free_mib(d->s, &d->used, vm, node)).text,
                 mib_text(node_memory_mib(d->s, n)).text);
-    uplink_warn_if_lost(d->s, vm, node, why);
+    place_warn_about_node(d->s, vm, node, why);
     return true;
 }
 
@@ -349,7 +356,7 @@ uint32_t place_awaits(const struct decide *d, const struct vm *vm)
 /* … and come there by the way that it moves. */
 static node_set ways_to(const struct decide *d, const struct vm *vm)
 {
-    node_set set = ~(node_set)0;
+    node_set set = ~readiness_nodes_barred_from_move(d, vm);
 
     for (node_set left = d->live_closed; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
@@ -402,6 +409,10 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
     if (avoid_if_possible(nodes, vm_nodes_without_uplink(d, vm)) != nodes) {
         nodes &= ~vm_nodes_without_uplink(d, vm);
         *ground = GROUND_UPLINK;
+    }
+    if (avoid_if_possible(nodes, vm->readiness.reporters[FINDING_DEGRADED]) != nodes) {
+        nodes &= ~vm->readiness.reporters[FINDING_DEGRADED];
+        *ground = GROUND_NOT_DEGRADED;
     }
     if (vm->claims == 1 && decide_ready(d, vm->claim[0].node)) {
         nodes = avoid_if_possible(nodes, live_migration_unreachable_nodes(d, vm->claim[0].node));
@@ -514,6 +525,9 @@ static void say_ground(const struct choice *c, char text[TEXT_SIZE])
         break;
     case GROUND_CAN_START:
         plain = "was chosen, because the VM would probably not start on another eligible node";
+        break;
+    case GROUND_NOT_DEGRADED:
+        plain = "was chosen, because the VM would be degraded on another eligible node";
         break;
     case GROUND_ASIDE:
         plain = "was chosen to leave capacity for the other VMs that are waiting to be placed";
@@ -634,7 +648,7 @@ uint32_t place_choose(const struct decide *d, const struct vm *vm, const struct 
     place_note_figures(d, vm, fit, &c);
     say_choice(d, &c, why);
     say_parted(d, vm, c.node, why);
-    uplink_warn_if_lost(d->s, vm, c.node, why);
+    place_warn_about_node(d->s, vm, c.node, why);
     return c.node;
 }
 
@@ -694,7 +708,7 @@ uint32_t place_of(const struct decide *d, const struct vm *vm, const struct plac
     }
     say_choice(d, &d->unit[vm->unit - 1].choice, why);
     say_parted(d, vm, vm->plan, why);
-    uplink_warn_if_lost(d->s, vm, vm->plan, why);
+    place_warn_about_node(d->s, vm, vm->plan, why);
     return vm->plan;
 }
 

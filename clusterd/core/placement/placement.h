@@ -24,6 +24,9 @@ enum place_bar { BAR_NONE, BAR_RULE, BAR_ROOM };
 enum place_bar place_barred(const struct state *s, const struct usage *u, const struct vm *vm, uint32_t node,
                             char why[TEXT_SIZE]);
 
+/* Appends to the reason for choosing the node what the VM has to do without there. */
+void place_warn_about_node(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
+
 /* A node cannot report more than EVENT_KV_MAX VMs, including those that the cluster does not manage. */
 #define NODE_VMS_MAX 1000
 bool place_within_vm_limit(const struct state *s, uint32_t vms);

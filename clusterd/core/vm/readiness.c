@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/image_list.h"
+#include "core/guest/guest.h"
 #include "core/op/op.h"
 
 #define VMS_PER_EVENT 500
@@ -12,6 +13,7 @@ static const char *const finding_keys[START_FINDINGS] = {
     [FINDING_UNFIT_HOST] = "unfit",
     [FINDING_MISSING_FILE] = "missing",
     [FINDING_EMPTY_DRIVE] = "empty_drive",
+    [FINDING_DEGRADED] = "degraded_by",
 };
 
 /* ---- findings ---- */
@@ -134,7 +136,7 @@ int readiness_apply_report(struct apply *a, struct vm *vm)
 {
     struct vm_readiness *r = &vm->readiness;
 
-    for (enum start_finding finding = 0; finding < START_FINDINGS; finding++) {
+    for (enum start_finding finding = 0; finding < readiness_findings_at_level(a->s->level); finding++) {
         const char *text = event_get(a->e, finding_keys[finding]);
         char *copy;
 
@@ -160,6 +162,50 @@ int readiness_apply_report(struct apply *a, struct vm *vm)
     }
     r->host_backing = join_backing_files(a->e);
     return r->host_backing != NULL ? 0 : reject(a, RC_NO_MEMORY, "out of memory");
+}
+
+/* ---- placement ---- */
+
+node_set readiness_nodes_barred_from_move(const struct decide *d, const struct vm *vm)
+{
+    node_set barred = vm->readiness.reporters[FINDING_UNFIT_HOST];
+    const node_set degraded = vm->readiness.reporters[FINDING_DEGRADED];
+
+    if ((barred | degraded) == 0 || vm->claims == 0 || d->s->node[vm->claim[0].node].state != NODE_ONLINE ||
+        vm_move_is_last_resort(d, vm)) {
+        return 0;
+    }
+    if ((degraded & NODE_BIT(vm->claim[0].node)) == 0) { /* otherwise staying is no better */
+        barred |= degraded;
+    }
+    return barred & ~vm_claim_set(vm);
+}
+
+bool readiness_bars_move(const struct decide *d, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    const struct vm_readiness *r = &vm->readiness;
+
+    if ((readiness_nodes_barred_from_move(d, vm) & NODE_BIT(node)) == 0) {
+        return false;
+    }
+    if ((r->reporters[FINDING_UNFIT_HOST] & NODE_BIT(node)) != 0) {
+        text_format(why, TEXT_SIZE, "the VM would not start there: %s", r->finding[FINDING_UNFIT_HOST]);
+    } else {
+        text_format(why, TEXT_SIZE,
+                    "the VM would be degraded there: %.300s; fix that, or add --ignore-uplink",
+                    r->finding[FINDING_DEGRADED]);
+    }
+    return true;
+}
+
+void readiness_warn_if_degraded(const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    size_t len = strlen(why);
+
+    if ((vm->readiness.reporters[FINDING_DEGRADED] & NODE_BIT(node)) != 0) {
+        text_format(why + len, TEXT_SIZE - len, "; warning: the VM is degraded there: %s",
+                    vm->readiness.finding[FINDING_DEGRADED]);
+    }
 }
 
 /* ---- alerts ---- */

@@ -427,11 +427,13 @@ static bool report_contradicts_own_result(const struct places *p, const struct v
     const uint32_t self = p->base->cfg.self;
     const node_set both = NODE_BIT(self) | NODE_BIT(reporter);
     const node_set failing = nodes_that_cannot_start(vm) & ~vm->lacks_feature & both;
+    const node_set degraded = vm->readiness.reporters[FINDING_DEGRADED] & both;
 
     if (vm->claims == 0) {
         return false;
     }
-    return (failing != 0 && failing != both) || (vm->files != NULL && vm->files[self] != vm->files[reporter]);
+    return (failing != 0 && failing != both) || (degraded != 0 && degraded != both) ||
+           (vm->files != NULL && vm->files[self] != vm->files[reporter]);
 }
 
 /* ---- scheduling ---- */
