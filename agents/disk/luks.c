@@ -14,7 +14,6 @@
 #include "common/rc.h"
 
 #define OBJECT_ID    "passphrase"
-#define SECRET_FILE  "/etc/libvirt/secrets/%s.base64"
 #define CREATE_TRIES 20
 
 DEFINE_CLEANUP(cleanup_secret, virSecretPtr, virSecretFree)
@@ -53,7 +52,7 @@ static int read_private_secret(const char *uuid, struct passphrase **out, struct
     char path[100];
     int rc;
 
-    (void)snprintf(path, sizeof path, SECRET_FILE, uuid);
+    (void)snprintf(path, sizeof path, SECRET_VALUE_FILE, uuid);
     if (access(path, R_OK) < 0) {
         (void)err_set(e, RC_DENIED, "libvirt secret %s is private, and has no stored value on this host",
                       uuid);

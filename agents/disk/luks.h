@@ -14,6 +14,9 @@
 /* A raw LUKS image of QEMU is this much larger than its disk. */
 #define LUKS_HEADER_BYTES 2068480
 
+/* Where libvirt stores the value of a secret that is not ephemeral. The argument is its UUID. */
+#define SECRET_VALUE_FILE "/etc/libvirt/secrets/%s.base64"
+
 struct passphrase {
     char secret[40]; /* the UUID of its libvirt secret */
     char object[80]; /* the value of a tool's option --object */

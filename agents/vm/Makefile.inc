@@ -7,6 +7,8 @@ libagents_a_SOURCES += \
 	agents/vm/guest_info.c agents/vm/guest_info.h \
 	agents/vm/missing_media.c agents/vm/missing_media.h \
 	agents/vm/offers.c agents/vm/offers.h \
+	agents/vm/host_checks.c agents/vm/host_checks.h agents/vm/host_query.h \
+	agents/vm/check_domains.c agents/vm/check_libvirt.c agents/vm/check_system.c \
 	agents/vm/host_dependencies.c agents/vm/host_dependencies.h \
 	agents/vm/definition_verdict.c agents/vm/definition_verdict.h \
 	agents/vm/disk_defaults.c agents/vm/disk_defaults.h \

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <libvirt/virterror.h>
-#include <libxml/tree.h>
 #include <limits.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -21,6 +20,7 @@
 #include "vm/action.h"
 #include "vm/cpu.h"
 #include "vm/firmware.h"
+#include "vm/host_checks.h"
 #include "vm/host_dependencies.h"
 #include "vm/images.h"
 #include "vm/missing_media.h"
@@ -31,139 +31,6 @@
 
 DEFINE_CLEANUP(cleanup_network, virNetworkPtr, virNetworkFree)
 
-/* ---- the secrets that a VM's disks name ---- */
-
-#define X(text) ((const xmlChar *)(text))
-
-struct search {
-    virConnectPtr conn; /* opened for the first secret: most VMs have none */
-    const char *target; /* the disk's */
-    char *why;
-    struct err *e;
-};
-
-static virSecretPtr find_secret(virConnectPtr conn, const char *type, const char *uuid, const char *usage)
-{
-    int kind = strcmp(type, "ceph") == 0    ? VIR_SECRET_USAGE_TYPE_CEPH
-               : strcmp(type, "iscsi") == 0 ? VIR_SECRET_USAGE_TYPE_ISCSI
-                                            : VIR_SECRET_USAGE_TYPE_VOLUME;
-
-    return *uuid != '\0' ? virSecretLookupByUUIDString(conn, uuid)
-                         : virSecretLookupByUsage(conn, kind, usage);
-}
-
-/* An element <secret type='ceph' uuid='…'/>, or with usage='…'. */
-static int check_secret(struct search *s, xmlNode *n)
-{
-    xmlChar *type = xmlGetNoNsProp(n, X("type")), *uuid = xmlGetNoNsProp(n, X("uuid"));
-    xmlChar *usage = xmlGetNoNsProp(n, X("usage"));
-    const char *name = uuid != NULL ? (char *)uuid : usage != NULL ? (char *)usage : "";
-    int rc = s->conn == NULL ? virt_open(ocf_get("hypervisor"), true, &s->conn, s->e) : RC_OK;
-    virSecretPtr secret =
-        rc == RC_OK ? find_secret(s->conn, type != NULL ? (char *)type : "", uuid != NULL ? (char *)uuid : "",
-                                  usage != NULL ? (char *)usage : "")
-                    : NULL;
-
-    if (secret != NULL) {
-        (void)virSecretFree(secret);
-    } else if (rc == RC_OK && virGetLastErrorCode() == VIR_ERR_NO_SECRET) {
-        (void)snprintf(s->why, 512,
-                       "libvirt secret %.200s for disk %.60s does not exist; create it with virsh "
-                       "secret-define and virsh secret-set-value",
-                       name, s->target);
-    } else if (rc == RC_OK) {
-        rc = err_set(s->e, RC_FAILED, "cannot look up libvirt secret %s: %s", name, virt_why());
-    }
-    xmlFree(type);
-    xmlFree(uuid);
-    xmlFree(usage);
-    return rc;
-}
-
-/* Those of a server stand in <auth>, those of an encrypted image in <encryption>. */
-static int check_secrets_below(struct search *s, xmlNode *parent)
-{
-    int rc = RC_OK;
-
-    for (xmlNode *n = parent->children; n != NULL && rc == RC_OK && s->why[0] == '\0'; n = n->next) {
-        if (n->type != XML_ELEMENT_NODE) {
-            continue;
-        }
-        rc = xmlStrEqual(n->name, X("secret")) ? check_secret(s, n) : check_secrets_below(s, n);
-    }
-    return rc;
-}
-
-/*
- * RC_OK, and why ("" or in words) has the first that is missing; else it is not known. It asks by a
- * connection that may only read: their values are not to be had by it.
- */
-static int secrets_look(const struct domain *d, char why[512], struct err *e)
-{
-    struct search s = {.why = why, .e = e};
-    int rc = RC_OK;
-
-    *why = '\0';
-    for (size_t i = 0; i < d->n_disks && rc == RC_OK && *why == '\0'; i++) {
-        if (d->disks[i].below == 0) { /* those below it are in its element */
-            s.target = d->disks[i].target;
-            rc = check_secrets_below(&s, d->disks[i].node);
-        }
-    }
-    cleanup_connection(&s.conn);
-    return rc;
-}
-
-/* ---- the libvirt networks that a VM's cards name (REQ-L10) ---- */
-
-/* libvirt looks for a bridge that the network only names when a VM starts there, and not before. */
-static void describe_network_fault(virNetworkPtr net, const char *name, char why[512])
-{
-    AUTO_FREE char *bridge = virNetworkGetBridgeName(net);
-
-    if (virNetworkIsActive(net) == 0) {
-        (void)snprintf(why, 512, "libvirt network '%.200s' is inactive (virsh net-start %.200s)", name, name);
-    } else if (bridge != NULL && if_nametoindex(bridge) == 0) {
-        (void)snprintf(why, 512, "bridge '%.60s' of libvirt network '%.200s' does not exist", bridge, name);
-    }
-}
-
-/* The last network that was found usable. One process may check many VMs, and most share a network. */
-static char usable_network[256];
-
-static int find_network_fault(virConnectPtr conn, const char *name, char why[512], struct err *e)
-{
-    CLEANUP(cleanup_network) virNetworkPtr net = virNetworkLookupByName(conn, name);
-
-    if (net != NULL) {
-        describe_network_fault(net, name, why);
-        (void)snprintf(usable_network, sizeof usable_network, "%s", why[0] == '\0' ? name : "");
-    } else if (virGetLastErrorCode() == VIR_ERR_NO_NETWORK) {
-        (void)snprintf(why, 512, "libvirt network '%.200s' does not exist", name);
-    } else {
-        return err_set(e, RC_FAILED, "cannot look up libvirt network '%s': %s", name, virt_why());
-    }
-    return RC_OK;
-}
-
-/* why: the first that is missing or off here, with what to do; "": none. RC_OK, or e says why it cannot be
- * told. */
-static int virtual_networks_look(const struct domain_needs *needs, char why[512], struct err *e)
-{
-    AUTO_CONNECTION virConnectPtr conn = NULL; /* opened for the first one: VMs on bridges need none */
-    int rc = RC_OK;
-
-    *why = '\0';
-    for (size_t i = 0; i < needs->n && rc == RC_OK && *why == '\0'; i++) {
-        if (needs->v[i].kind == NEED_NETWORK &&
-            (usable_network[0] == '\0' || strcmp(needs->v[i].name, usable_network) != 0)) {
-            rc = conn == NULL ? virt_open(ocf_get("hypervisor"), true, &conn, e) : RC_OK;
-            rc = rc == RC_OK ? find_network_fault(conn, needs->v[i].name, why, e) : rc;
-        }
-    }
-    return rc;
-}
-
 /*
  * ---- needs: what the VM takes from this host, where it leads, and what is missing ----
  *
@@ -173,13 +40,14 @@ static int virtual_networks_look(const struct domain_needs *needs, char why[512]
 static int look(const struct domain_needs *needs, int running, struct host_backing *backing,
                 struct host_dependencies *out, struct err *e)
 {
-    char sums[PATH_MAX], why[512] = "";
+    char sums[PATH_MAX], why[HOST_CHECK_SIZE] = "";
     int rc;
 
     (void)snprintf(sums, sizeof sums, "%s/%s.sums", ocf_get("lock_dir"), vm.uuid);
     rc = host_dependencies_check(needs, ocf_get("volume_dir"), sums, running, backing, out, e);
-    rc = rc == RC_OK && out->lacks[0] == '\0' ? secrets_look(&vm.domain, why, e) : rc;
-    rc = rc == RC_OK && out->lacks[0] == '\0' && why[0] == '\0' ? virtual_networks_look(needs, why, e) : rc;
+    if (rc == RC_OK && out->lacks[0] == '\0') {
+        rc = host_checks_run(&vm.domain, HOST_EXCLUDED, "", why, e);
+    }
     if (why[0] != '\0') {
         (void)snprintf(out->lacks, sizeof out->lacks, "%s", why);
     }
@@ -235,7 +103,23 @@ static void say_dependencies(const struct domain_needs *needs, struct host_depen
     }
 }
 
-static void say_what_prevents_failover(const struct host_dependencies *p, bool runs_here)
+/* Returns true if it has reported that the VM would not start here. A check without a result reports nothing.
+ */
+static bool say_failed_host_checks(bool runs_here)
+{
+    char why[HOST_CHECK_SIZE];
+
+    if (host_checks_run(&vm.domain, HOST_DEGRADED, "", why, NULL) == RC_OK && why[0] != '\0') {
+        ocf_say("degraded_by: %s", why);
+    }
+    if (runs_here || host_checks_run(&vm.domain, HOST_UNFIT, "", why, NULL) != RC_OK || why[0] == '\0') {
+        return false;
+    }
+    ocf_say("unfit: %s", why);
+    return true;
+}
+
+static void say_what_prevents_failover(const struct host_dependencies *p, bool runs_here, bool is_unfit)
 {
     const char *state = firmware_find_missing_state(&vm.domain);
 
@@ -243,7 +127,7 @@ static void say_what_prevents_failover(const struct host_dependencies *p, bool r
         ocf_say("missing: the VM's firmware state (UEFI variables, TPM) is missing from '%s'", state);
     } else if (p->lacks_on_volume && runs_here) { /* other nodes cannot see that on an exclusive volume */
         ocf_say("missing: %s", p->lacks);
-    } else if (p->lacks[0] == '\0' && !runs_here) {
+    } else if (p->lacks[0] == '\0' && !runs_here && !is_unfit) {
         start_forecast_print(&vm.domain);
     }
 }
@@ -263,6 +147,7 @@ static int say_needs(struct action *a, int pid, const struct buf *vms_elsewhere)
     struct host_backing backing = {.given = find_vm_elsewhere(vms_elsewhere), .found = BUF_INIT};
     struct host_dependencies p = {.looked = 0};
     char ejected[MISSING_MEDIA_SIZE];
+    bool is_unfit;
     int rc;
 
     if (missing_media_eject(&vm.domain, ocf_get("volume_dir"), ejected) != RC_OK ||
@@ -288,8 +173,9 @@ static int say_needs(struct action *a, int pid, const struct buf *vms_elsewhere)
     if (backing.given != NULL) {
         ocf_say("unopened: yes");
     }
+    is_unfit = p.lacks[0] == '\0' && say_failed_host_checks(pid > 0);
     if (backing.given != NULL || pid > 0) {
-        say_what_prevents_failover(&p, pid > 0);
+        say_what_prevents_failover(&p, pid > 0, is_unfit);
     }
     ocf_say("needs: %zu", p.looked); /* that is all */
     return RC_OK;

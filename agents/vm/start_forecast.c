@@ -1,18 +1,14 @@
 #include "vm/start_forecast.h"
 
-#include <errno.h>
 #include <limits.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "base/files.h"
 #include "common/hash.h"
 #include "domain/firmware.h"
 #include "domain/machine.h"
-#include "domain/xml_read.h"
 #include "vm/action.h"
 #include "vm/cpu.h"
 #include "vm/firmware.h"
@@ -98,65 +94,6 @@ static bool ask(question_fn *question, const struct domain *d, const char *subje
     return answer[0] != '\0';
 }
 
-/* With SO_REUSEADDR, bind() conflicts only with a listener, and does not disturb a VM that is starting. */
-static bool port_is_in_use(const char *address, const char *port)
-{
-    const struct addrinfo hints = {.ai_flags = AI_PASSIVE | AI_NUMERICHOST | AI_NUMERICSERV,
-                                   .ai_socktype = SOCK_STREAM};
-    const int on = 1;
-    struct addrinfo *found;
-    AUTO_CLOSE int fd = -1;
-    bool in_use;
-
-    if (getaddrinfo(address, port, &hints, &found) != 0 && getaddrinfo(NULL, port, &hints, &found) != 0) {
-        return false;
-    }
-    fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    in_use = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
-             bind(fd, found->ai_addr, found->ai_addrlen) < 0 && errno == EADDRINUSE;
-    freeaddrinfo(found);
-    return in_use;
-}
-
-static bool display_port_is_in_use(const xmlNode *graphics, const char *attribute, char answer[ANSWER_SIZE])
-{
-    AUTO_XML_TEXT xmlChar *port = xml_value_at_path(graphics, attribute);
-    AUTO_XML_TEXT xmlChar *address = xml_value_at_path(graphics, "listen@address");
-
-    if (address == NULL) {
-        address = xml_value_at_path(graphics, "@listen");
-    }
-    if (port == NULL || strtol((const char *)port, NULL, 10) <= 0 ||
-        !port_is_in_use((const char *)address, (const char *)port)) {
-        return false;
-    }
-    (void)snprintf(
-        answer, ANSWER_SIZE,
-        "the fixed port %.10s of the VM's display is in use on the host (set autoport='yes' in the "
-        "domain XML)",
-        (const char *)port);
-    return true;
-}
-
-static bool has_port_conflict(const struct domain *d, char answer[ANSWER_SIZE])
-{
-    const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", true);
-
-    for (const xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
-        if (!xml_is_named(n, "graphics")) {
-            continue;
-        }
-        if (!xml_value_is(n, "@autoport", "yes") &&
-            (display_port_is_in_use(n, "@port", answer) || display_port_is_in_use(n, "@tlsPort", answer))) {
-            return true;
-        }
-        if (display_port_is_in_use(n, "@websocket", answer)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void start_forecast_print(const struct domain *d)
 {
     const char *tpm = firmware_why_host_cannot_run_tpm(d);
@@ -164,8 +101,7 @@ void start_forecast_print(const struct domain *d)
 
     if (tpm != NULL) {
         ocf_say("unfit: %s", tpm);
-    } else if (has_port_conflict(d, answer) ||
-               (strcmp(d->firmware, "efi") == 0 && ask(ask_about_uefi, d, d->firmware, answer))) {
+    } else if (strcmp(d->firmware, "efi") == 0 && ask(ask_about_uefi, d, d->firmware, answer)) {
         ocf_say("unfit: %s", answer);
     } else if (d->cpu[0] != '\0' && ask(ask_about_cpu, d, d->cpu_xml, answer)) {
         ocf_say("unfit_cpu: %s", answer);

@@ -1,5 +1,4 @@
-/* start_forecast.h - predicts whether this host's CPU, firmware or used ports would keep a VM from starting.
- */
+/* start_forecast.h - predicts whether this host's CPU or firmware would keep a VM from starting. */
 #ifndef CLUSTERD_AGENTS_START_FORECAST_H
 #define CLUSTERD_AGENTS_START_FORECAST_H
 

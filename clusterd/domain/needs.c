@@ -58,8 +58,7 @@ static const char *value_at_path(struct needs_collector *t, const xmlNode *n, co
     return text;
 }
 
-/* Returns true for a path in libvirt's own directories, where libvirt creates the files at each start. */
-static bool is_libvirt_runtime_path(const char *path)
+bool need_path_is_libvirt_runtime(const char *path)
 {
     return strncmp(path, "/var/lib/libvirt/qemu/", 22) == 0 || strncmp(path, "/run/libvirt/", 13) == 0;
 }
@@ -70,7 +69,7 @@ static struct domain_need *add_need(struct needs_collector *t, xmlNode *node, en
     struct domain_needs *o = t->out;
     struct domain_need *more;
 
-    if (*resource_name == '\0' || is_libvirt_runtime_path(resource_name)) {
+    if (*resource_name == '\0' || need_path_is_libvirt_runtime(resource_name)) {
         return NULL;
     }
     more = (o->n & (o->n - 1)) != 0 ? o->v : realloc(o->v, (o->n > 0 ? 2 * o->n : 1) * sizeof *more);

@@ -54,6 +54,8 @@ struct domain_needs {
 int domain_needs(const struct domain *d, struct domain_needs *out);
 void domain_needs_fini(struct domain_needs *n);
 
+/* Returns true for a path in libvirt's own directories, where libvirt creates the files at each start. */
+bool need_path_is_libvirt_runtime(const char *path);
 /* Returns true for a path that the distribution provides on every host, such as QEMU's ROMs or OVMF
  * firmware. */
 bool need_path_is_provided_by_distribution(const char *path);
