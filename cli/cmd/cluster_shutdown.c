@@ -62,6 +62,9 @@ static void print_stops(struct json_object *stops)
         if (!out_is_null(stop, "why")) {
             printf("%s: %s\n", out_text(stop, "vm"), out_text(stop, "why"));
         }
+        if (!out_is_null(stop, "warning")) {
+            printf("warning: VM '%s': %s\n", out_text(stop, "vm"), out_text(stop, "warning"));
+        }
     }
 }
 

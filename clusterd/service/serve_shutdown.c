@@ -2,6 +2,7 @@
 #include "service/handler.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "core/shutdown/shutdown.h"
@@ -23,6 +24,12 @@ static const char *planned_action(const struct vm *vm, const struct stop_forecas
     return f->killed && f->measured ? "kill" : "shutdown";
 }
 
+/* Hyper-V enlightenments indicate Windows. */
+static bool may_ignore_shutdown(const struct vm *vm)
+{
+    return !vm->shutdown.saves && !vm->has_agent && strstr(vm->xml, "<hyperv") != NULL;
+}
+
 static struct json_object *planned_stop(const struct state *s, const struct vm *vm,
                                         const struct stop_forecast *f)
 {
@@ -37,6 +44,11 @@ static struct json_object *planned_stop(const struct state *s, const struct vm *
     put_bool(o, "measured", f->measured);
     if (s->shutdown.save && shutdown_protects_generation_id(s, vm)) {
         put_text(o, "why", "it is not saved, because a restore would change its generation ID");
+    }
+    if (may_ignore_shutdown(vm)) {
+        put_text(o, "warning",
+                 "no guest agent has responded, and Windows may ignore the power button and be killed; "
+                 "install qemu-guest-agent in the guest");
     }
     return o;
 }
