@@ -82,6 +82,7 @@ dist_man_MANS += clusterd/clusterd.8
 pkglibexec_SCRIPTS = clusterd/drain-on-shutdown clusterd/rescue-disks
 systemdsystemunit_DATA = clusterd/clusterd.service clusterd/clusterd-mounted.service clusterd/clusterd-drain.service \
 	clusterd/clusterd-certificate.service clusterd/clusterd-corosync.service clusterd/clusterd-replica.service \
+	clusterd/clusterd-drain-early.service \
 	clusterd/clusterd-metrics.service clusterd/clusterd-metrics.timer clusterd/clusterd-metrics.path
 EXTRA_DIST += $(systemdsystemunit_DATA:=.in) clusterd/drain-on-shutdown clusterd/rescue-disks
 CLEANFILES += $(systemdsystemunit_DATA)
