@@ -4,6 +4,7 @@
 #include "host/ask.h"
 #include "cli.h"
 #include "request/names.h"
+#include "request/outcome.h"
 #include "request/permission.h"
 #include "vm/creation.h"
 #include "worker.h"
@@ -153,7 +154,8 @@ int main(int argc, char **argv)
     int rc;
 
     if (argc != 3 || strcmp(argv[1], "_create") != 0) {
-        return rc_exit_status(run_for_user(argv + 1, (unsigned)argc - 1));
+        rc = run_for_user(argv + 1, (unsigned)argc - 1);
+        return rc == RC_SHUTDOWN_CANCELLED ? EXIT_SHUTDOWN_CANCELLED : rc_exit_status(rc);
     }
     rc = worker_init(&worker, argv[2]) ? run(worker.word, worker.words, &worker) : RC_BAD_INPUT;
     worker_fini(&worker, rc);

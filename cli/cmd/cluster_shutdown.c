@@ -14,6 +14,7 @@
 #include "host/ask.h"
 #include "output/output.h"
 #include "request/client.h"
+#include "request/outcome.h"
 #include "request/query.h"
 #include "request/wait.h"
 
@@ -123,16 +124,24 @@ static int shut_down_this_host(struct cli *c, struct err *why, int64_t stop_ms)
 }
 
 /* A host that cannot write its journal takes no commands, but it follows a shutdown that began on another
- * host. It must then stay on like the others. Returns false if no shutdown powers the host off in time.
+ * host. It must then stay on like the others. Returns false if the host has to power off alone.
  * stop_ms is the monotonic time by which the VMs must have stopped, or 0. */
 static bool await_running_shutdown(struct cli *c, int64_t stop_ms, int *rc)
 {
-    for (;;) {
+    for (bool has_followed = false;; has_followed = true) {
         AUTO_JSON struct json_object *host = NULL;
         struct err err = ERR_INIT;
         int64_t left_ms = stop_ms - monotonic_ms();
 
-        if (client_call(c, "cluster shutdown host", NULL, &host, &err) != 0 || !out_bool(host, "follows")) {
+        if (client_call(c, "cluster shutdown host", NULL, &host, &err) != 0) {
+            return false;
+        }
+        if (!out_bool(host, "follows") && has_followed) {
+            (void)cli_refuse(c, RC_FAILED, NULL, "cannot " WHAT ": the shutdown was cancelled");
+            *rc = RC_SHUTDOWN_CANCELLED;
+            return true;
+        }
+        if (!out_bool(host, "follows")) {
             return false;
         }
         if (out_bool(host, "ended")) {

@@ -58,6 +58,10 @@ void outcome_report_failures(struct batch *b)
         if (!progress_operation_has_ended(op) || strcmp(out_text(op, "state"), "done") == 0) {
             continue;
         }
+        if (b->rc == 0 && strcmp(out_text(op, "kind"), "cluster-shutdown") == 0 &&
+            strcmp(out_text(op, "state"), "cancelled") == 0) {
+            b->rc = RC_SHUTDOWN_CANCELLED;
+        }
         (void)err_set(&err, RC_FAILED, "%s",
                       out_is_null(op, "error") ? out_text(op, "state") : out_text(op, "error"));
         if (outcome_start_needs_image_confirmation(op) && !out_is_null(op, "action")) {

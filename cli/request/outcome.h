@@ -4,6 +4,11 @@
 
 #include "wait.h"
 
+/* After a cancelled cluster shutdown, a UPS monitor must not power the host off as it does after a failure.
+ * Only the exit status differs from RC_FAILED: this result never appears in a message or document. */
+#define RC_SHUTDOWN_CANCELLED   (-100)
+#define EXIT_SHUTDOWN_CANCELLED 9
+
 /* Reports an error about one object: prints it, or keeps it for the JSON or XML document. `object_name` may
  * be NULL. */
 void outcome_report_error(struct batch *b, const char *object_name, const struct err *err);
