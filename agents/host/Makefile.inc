@@ -28,6 +28,7 @@ agents_host_host_SOURCES = \
 	agents/host/link.c \
 	agents/host/link_edit.c agents/host/link_edit.h \
 	agents/host/local_stop.c \
+	agents/host/paths.c agents/host/paths.h \
 	agents/host/power.c \
 	agents/host/probe.c agents/host/probe.h \
 	agents/host/probe_path.c \
@@ -41,6 +42,7 @@ agents_host_host_SOURCES = \
 	agents/host/report/part.c agents/host/report/part.h \
 	agents/host/report/part_logs.c \
 	agents/host/report/unescape.c agents/host/report/unescape.h \
+	agents/host/scsi_keys.c agents/host/scsi_keys.h \
 	agents/host/snapshots.c \
 	agents/host/storage.c agents/host/storage.h \
 	agents/host/vlan.c agents/host/vlan.h \

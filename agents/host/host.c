@@ -14,6 +14,7 @@
 #include "common/rc.h"
 #include "host/creation.h"
 #include "host/drill.h"
+#include "host/paths.h"
 #include "host/storage.h"
 #include "host/update.h"
 #include "host/vlan.h"
@@ -59,6 +60,8 @@ static const struct {
     {"certificates", run_periodic_certificate_maintenance},
     {"storage", storage_run_check},
     {"vlans", vlan_apply_all},
+    {"check-paths", paths_check},
+    {"repair-paths", paths_repair},
     {"create", creation_run_job},
     {"power-off", power_off_this_host},
     {"stop-vms", local_stop_vms},

@@ -8,6 +8,7 @@
 #include "parameters.h"
 #include "request/query.h"
 #include "request/wait.h"
+#include "vm/reservations.h"
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -279,14 +280,18 @@ static void try_out(struct cli *c, struct json_object *pairs)
     batch_fini(&b);
 }
 
-/* N5: --force does not lift this. 0, or the printed error's code. */
-static int check_agent(struct cli *c)
+/* --force lifts neither N5 nor the need for fence_mpath, but an existing fence_scsi device, `old`, can still
+ * be changed. 0, or the printed error's code. */
+static int check_agent(struct cli *c, struct json_object *pairs, struct json_object *old)
 {
+    const char *agent = cli_value(c, "agent");
     struct err err = ERR_INIT;
+    int rc = fence_check_agent(agent, &err);
 
-    return fence_check_agent(cli_value(c, "agent"), &err) != 0
-               ? cli_fail(c, &err, "cannot add fence device '%.64s'", c->arg[0])
-               : 0;
+    if (rc == 0 && strcmp(agent, "fence_scsi") == 0 && strcmp(out_text(old, "agent"), agent) != 0) {
+        rc = reservations_check_fence_scsi("", out_text(pairs, "devices"), &err);
+    }
+    return rc != 0 ? cli_fail(c, &err, "cannot add fence device '%.64s'", c->arg[0]) : 0;
 }
 
 static int run_add(struct cli *c)
@@ -296,7 +301,10 @@ static int run_add(struct cli *c)
     char what[128];
     int rc = parameters_read(c, &pairs);
 
-    rc = rc != 0 ? rc : check_agent(c);
+    if (rc == 0 && cli_flag(c, "replace")) {
+        old = read_device(c);
+    }
+    rc = rc != 0 ? rc : check_agent(c, pairs, old);
     rc = rc != 0 || cli_flag(c, "force") ? rc : check(c, pairs);
     if (rc != 0) {
         return rc;
@@ -309,9 +317,6 @@ static int run_add(struct cli *c)
     advice_print(c, "fence add", args);
     put_bool(args, "replace", cli_flag(c, "replace"));
     (void)snprintf(what, sizeof what, "add fence device '%.64s'", c->arg[0]);
-    if (cli_flag(c, "replace")) {
-        old = read_device(c);
-    }
     rc = query_get(c, "fence add", STEAL(args), &result, what);
     if (rc == 0 && old != NULL) {
         warn_of_unfenceable_nodes(c, old);

@@ -72,3 +72,22 @@ void reservations_refuse_on_multipath(const char *root, const struct domain *d, 
         (void)errs_keep(all, RC_REFUSED);
     }
 }
+
+int reservations_check_fence_scsi(const char *root, const char *devices, struct err *err)
+{
+    g_auto(GStrv) disks = g_strsplit_set(devices, ", ", -1);
+
+    for (char **disk = disks; *disk != NULL; disk++) {
+        if (is_multipath_device(root, *disk)) {
+            (void)err_set(
+                err, RC_REFUSED,
+                "'%.100s' is a multipath device, and fence_scsi does not register paths that appear "
+                "later",
+                *disk);
+            err_hint(err, "give each host its own reservation_key in /etc/multipath.conf, then use --agent "
+                          "fence_mpath with plug.NODE=KEY");
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}

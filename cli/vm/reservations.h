@@ -13,4 +13,7 @@
 void reservations_refuse_on_multipath(const char *root, const struct domain *d, const struct domain *previous,
                                       struct errs *all);
 
+/* Refuses (RC_REFUSED) fence_scsi for its parameter `devices`, if this host has one of them on multipath. */
+int reservations_check_fence_scsi(const char *root, const char *devices, struct err *err);
+
 #endif

@@ -550,6 +550,10 @@ struct result_row {
     X(storage_client, .to = TO_JOB)                                                                          \
     /* Result of `test-locks`: a disk that has no conflicting lock (C7). */                                  \
     X(unlocked, .to = TO_SHELL)                                                                              \
+    /* Results of `host check-paths` and `host repair-paths` (agents/host/paths.h). */                       \
+    X(unregistered, .to = TO_JOB | TO_SHELL, .level = 11)                                                    \
+    X(unwritable, .to = TO_SHELL)                                                                            \
+    X(multipath, .to = TO_SHELL)                                                                             \
     /* Results of `host storage`: the members of struct host_storage (N10). */                               \
     X(serves, .to = TO_STORAGE)                                                                              \
     X(servers, .to = TO_STORAGE)                                                                             \

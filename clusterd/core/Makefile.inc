@@ -58,6 +58,8 @@ libcore_a_SOURCES = \
 	clusterd/core/fence/disk_fence_apply.c \
 	clusterd/core/fence/fence.c clusterd/core/fence/fence.h \
 	clusterd/core/fence/health.c clusterd/core/fence/health.h \
+	clusterd/core/fence/keys.c clusterd/core/fence/keys.h \
+	clusterd/core/fence/paths.c clusterd/core/fence/paths.h \
 	clusterd/core/fence/policy.c clusterd/core/fence/policy.h \
 	clusterd/core/fence/lock_release.c clusterd/core/fence/lock_release.h \
 	clusterd/core/fence/self_fence.c \

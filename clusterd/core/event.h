@@ -314,7 +314,10 @@
     /* N11: node, id = the shutdown's operation, text = why */                                               \
     X(EV_POWER_OFF_FAILED, "power-off-failed", 'F', 11)                                                      \
     /* A18: node; num = 1: its system disk is slow, 0: no longer */                                          \
-    X(EV_NODE_SLOW_DISK, "node-slow-disk", 'D', 11)
+    X(EV_NODE_SLOW_DISK, "node-slow-disk", 'D', 11)                                                          \
+    /* D20: node has checked its paths to the disks of fence device `subject`, after entry `index`; num = 1: \
+     * some are multipath devices; text = a path that lacks its key */                                       \
+    X(EV_FENCE_PATHS, "fence-paths", 'F', 11)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"
@@ -355,6 +358,7 @@ enum event_kind {
 /* Level 11. */
 #define EVF_UNENCRYPTED 32768u /* OP_LEAVE, OP_ARRIVE: --unencrypted */
 #define EVF_PATIENT     65536u /* JOB_STOP: a guest that is still writing is not forced off (op/stop_wait.h) */
+#define EVF_REPAIR      131072u /* JOB_KEY: the key is registered, but not on all paths (D20) */
 
 /* What is known of one VM on one node (C3). Only OBS_ABSENT frees a claim. */
 enum obs_state {

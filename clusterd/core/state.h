@@ -937,6 +937,12 @@ struct fence_device {
     node_set rejected;           /* the last failure might have been a rejected login */
     uint32_t query_turn;         /* selects the node that runs the queries */
     char query_error[TEXT_SIZE]; /* of the last failure; empty if failed_once is */
+    /* Level 11 (fence/paths.h). */
+    node_set registering; /* their last JOB_KEY has not succeeded, so an agent might still register a path */
+    node_set repair_due;  /* have reported a path without their key */
+    node_set unrepaired;  /* could not register it */
+    node_set multipath;   /* reach some of the disks through multipath */
+    char path_error[TEXT_SIZE]; /* of the last failed repair; empty if unrepaired is */
 };
 
 /* What somebody may want to know, and who is told: alert.h. */

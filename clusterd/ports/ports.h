@@ -108,7 +108,7 @@ struct run_spec {
     const char *action;     /* "start", "migrate_to", …, "off", "status" */
     bool urgent;            /* it waits for no others' starts, as a fence agent does not */
     bool goes_on;           /* with what a program before it has begun: ahead of all that wait */
-    bool bars_node;         /* N1: an OCF agent that counts for fence_orphans() */
+    bool bars_node;         /* N1, D20: a program that counts for fence_orphans() */
     const char *serial;     /* programs with the same word run one after the other; NULL: at once */
     uint32_t timeout_ms;    /* then it is killed, and the result says so */
     const struct kv *param; /* borrowed during the call */

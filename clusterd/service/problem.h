@@ -91,6 +91,8 @@ enum severity {
     X(NO_POWER_FENCE_DEVICE, "no-power-fence-device", RISK) /* disk fencing does not cover a volume (D7) */ \
     X(FENCE_DEVICE_FAILED, "fence-device-failed", RISK) \
     X(FENCE_DEVICE_UNVERIFIED, "fence-device-unverified", RISK) /* not seen to report power ON (N5) */ \
+    X(PATH_UNREGISTERED, "path-unregistered", RISK) /* a path lacks its node's reservation key (D20) */ \
+    X(FENCE_SCSI_ON_MULTIPATH, "fence-scsi-on-multipath", RISK) \
     /* Volumes. */ \
     X(VOLUME_NEARLY_FULL, "volume-nearly-full", RISK) \
     X(VOLUME_MISSING, "volume-missing", DOWN) /* failed to come online on some nodes */ \

@@ -1,9 +1,13 @@
 #include "service/view_fence.h"
 
+#include <glib.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "core/fence/fence.h"
 #include "core/fence/health.h"
+#include "core/fence/keys.h"
+#include "core/fence/paths.h"
 #include "core/fence/verify.h"
 #include "service/view_impl.h"
 
@@ -108,6 +112,64 @@ static void report_unverified_fence_device(const struct view *v, const struct fe
                      failed ? "; last error: " : "", failed ? f->error : "");
 }
 
+static void report_unregistered_paths(const struct view *v, const struct fence_device *f,
+                                      struct json_object *problems)
+{
+    node_set nodes = f->unrepaired & view_nodes_online(v->s);
+    char names[150], hint[300];
+
+    if (nodes == 0) {
+        return;
+    }
+    (void)snprintf(hint, sizeof hint,
+                   "check the path (multipath -ll) and the LUN's keys (sg_persist --read-keys DISK); after a "
+                   "repair, or to register a missing key: clusterctl fence test %s",
+                   f->name);
+    view_put_problem(
+        problems, PROBLEM_PATH_UNREGISTERED, f->name, hint,
+        "fence device '%s' cannot register the reservation key on every path of %s, so VMs there "
+        "may pause when they write%s; %s (D20)",
+        f->name, view_names_text(v, nodes, names, sizeof names),
+        (paths_nodes_with_stuck_repair(f) & nodes) != 0
+            ? ", and fencing by this device does not count until a repair has finished"
+            : "",
+        f->path_error);
+}
+
+/* The remedy keeps each node's key, so that its VMs can keep running. */
+static void report_fence_scsi_on_multipath(const struct view *v, const struct fence_device *f,
+                                           struct json_object *problems)
+{
+    g_autoptr(GString) nodes = NULL, plugs = NULL;
+    g_autofree char *hint = NULL;
+    char names[150], key[KEY_SIZE];
+
+    if (f->multipath == 0 || strcmp(f->agent, "fence_scsi") != 0) {
+        return;
+    }
+    nodes = g_string_new("");
+    plugs = g_string_new("");
+    for (node_set left = f->nodes; left != 0; left &= left - 1) {
+        const struct node *n = state_node(v->s, node_set_first(left));
+
+        if (n != NULL) {
+            g_string_append_printf(nodes, "%s%s", nodes->len > 0 ? "," : "", n->name);
+            g_string_append_printf(plugs, " plug.%s=0x%s", n->name,
+                                   fence_find_key(f, v->cluster, n, key) ? key : "KEY");
+        }
+    }
+    hint = g_strdup_printf(
+        "on each host, set reservation_key in /etc/multipath.conf to its plug below, and run "
+        "multipathd reconfigure; then, with the same disks: clusterctl fence add %s --replace "
+        "--agent fence_mpath --nodes %s --level %u%s devices=DISKS",
+        f->name, nodes->str, f->level, plugs->str);
+    view_put_problem(
+        problems, PROBLEM_FENCE_SCSI_ON_MULTIPATH, f->name, hint,
+        "fence device '%s' uses fence_scsi on the multipath disks of %s; it still fences, but VMs "
+        "may pause when a path returns, until the cluster has registered that path",
+        f->name, view_names_text(v, f->multipath, names, sizeof names));
+}
+
 /* Reports unusable fence devices early, before a host is lost. */
 void view_report_fence_problems(const struct view *v, struct json_object *problems)
 {
@@ -121,6 +183,8 @@ void view_report_fence_problems(const struct view *v, struct json_object *proble
         if ((f->failing & ~unverified) != 0) {
             report_failing_fence_device(v, f, f->failing & ~unverified, problems);
         }
+        report_unregistered_paths(v, f, problems);
+        report_fence_scsi_on_multipath(v, f, problems);
         if (unverified != 0) {
             report_unverified_fence_device(v, f, unverified & f->refuted, true, problems);
             report_unverified_fence_device(v, f, unverified & ~f->refuted, false, problems);

@@ -57,6 +57,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/job/cancel.c clusterd/shell/job/cancel.h \
 	clusterd/shell/job/fence_prestart.c clusterd/shell/job/fence_prestart.h \
 	clusterd/shell/job/fence_probe.c clusterd/shell/job/fence_probe.h \
+	clusterd/shell/job/key_paths.c clusterd/shell/job/key_paths.h \
 	clusterd/shell/job/drill_step.c clusterd/shell/job/drill_step.h \
 	clusterd/shell/job/fencing.c clusterd/shell/job/fencing.h \
 	clusterd/shell/job/job.c clusterd/shell/job/job.h \

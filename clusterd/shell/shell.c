@@ -28,6 +28,7 @@ static const struct probe_row {
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
     {&route_tests_probe, offsetof(struct shell, route_tests), AFTER_INVENTORY},
     {&storage_watch_probe, offsetof(struct shell, storage_watch), AFTER_INVENTORY},
+    {&key_paths_probe, offsetof(struct shell, key_paths), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
     {&start_tests_probe, offsetof(struct shell, start_tests), AFTER_INVENTORY},
     {&load_probe, offsetof(struct shell, load), AFTER_INVENTORY},
@@ -254,6 +255,7 @@ static void init_reporting_modules(struct shell *sh)
                                              .proposals = &sh->proposals,
                                              .runs = &sh->runs,
                                              .look_ms = sh->base.now + CERTIFICATES_FIRST_MS};
+    sh->key_paths = (struct key_paths){.jobs = &sh->jobs};
     sh->route_tests = (struct route_tests){.proposals = &sh->proposals, .runs = &sh->runs};
     sh->storage_watch = (struct storage_watch){
         .proposals = &sh->proposals, .runs = &sh->runs, .due_ms = sh->base.now + STORAGE_FIRST_MS};

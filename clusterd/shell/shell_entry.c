@@ -239,6 +239,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_JOB:
     case RUN_OFF:
     case RUN_OWN_KEY:
+    case RUN_PATH_REPAIR:
     case RUN_LOOK:
     case RUN_STATUS:
     case RUN_LAST_SYNC:
@@ -297,6 +298,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_CERTIFICATES:
     case RUN_ROUTE_TEST:
     case RUN_STORAGE:
+    case RUN_PATH_CHECK:
     case RUN_LIBVIRT:
     case RUN_PROCESSORS:
     case RUN_START_TEST:

@@ -34,6 +34,7 @@
 #include "shell/job/job_params.h"
 #include "shell/job/job_result.h"
 #include "shell/job/jobs.h"
+#include "shell/job/key_paths.h"
 #include "shell/vm/libvirt_watch.h"
 #include "shell/host/load.h"
 #include "shell/cluster/members.h"
@@ -97,6 +98,7 @@ struct shell {
     struct certificates certificates;
     struct route_tests route_tests;
     struct storage_watch storage_watch;
+    struct key_paths key_paths;
     struct vlans vlans;
     struct details details;
     struct lock_watch lock_watch;

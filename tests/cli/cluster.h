@@ -46,6 +46,7 @@ struct script {
     char needs[HOSTS_MAX + 1][400];
     char offers[HOSTS_MAX + 1][400];
     char storage[HOSTS_MAX + 1][400];
+    char paths[HOSTS_MAX + 1][400];
     /* The percent of a CPU that each VM there uses, waits for, and loses to its quota. */
     unsigned load[HOSTS_MAX + 1][3];
     bool measures;

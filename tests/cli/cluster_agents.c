@@ -253,6 +253,9 @@ static int fence_action(const struct agent *a)
     if (strcmp(a->action, "status") == 0) {
         return t->off ? 2 : 0;
     }
+    if (strcmp(a->action, "on") == 0 && a->target == 0) {
+        return 0; /* it registers a reservation key */
+    }
     t->off = true;
     (void)g_idle_add(tell_views, NULL);
     return 0;
@@ -293,6 +296,11 @@ static void say_processors(const struct agent *a, GString *out)
 static void say_storage(const struct agent *a, GString *out)
 {
     g_string_append(out, script.storage[a->host->id]);
+}
+
+static void say_paths(const struct agent *a, GString *out)
+{
+    g_string_append(out, script.paths[a->host->id]);
 }
 
 static void say_vlans(const struct agent *a, GString *out)
@@ -343,6 +351,7 @@ static const struct action {
     bool background; /* the daemon runs it on its own, so the order `garbage` skips it */
 } actions[] = {
     {"certificates", say_no_trouble, true},
+    {"check-paths", say_paths, true},
     {"details", say_nothing, true},
     {"images", say_no_trouble, true},
     {"inventory", inventory, true},
@@ -357,6 +366,7 @@ static const struct action {
     {"needs", say_needs, false},
     {"needs-many", say_needs_of_many, false},
     {"packages", say_packages, false},
+    {"repair-paths", say_paths, false},
     {"settle", disk_action, false},
     {"snapshots", say_snapshots, false},
     {"update-install", say_nothing, false},

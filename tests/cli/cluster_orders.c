@@ -21,6 +21,7 @@
  *   offers N WORDS  host N's features (domain/features.h) from now on; it reports them immediately
  *   offers N host: UUID   the same for its host UUID
  *   storage N WORDS  the output of `host storage` on host N from now on, as in `needs`; it checks immediately
+ *   paths N WORDS  likewise the output of `host check-paths` and `host repair-paths`
  *   load N CPU READY [THROTTLED]  percent of a CPU for each VM on host N; all hosts report load
  *   lacks N     host N finds no new volume's storage; 0: all do
  *   late N      host N's volume agents do not finish; 0: they do again
@@ -138,6 +139,11 @@ static void order_with_argument(const char *word, char *rest)
         (void)snprintf(script.storage[rest[0] - '0'], sizeof script.storage[0], "%s\n",
                        g_strdelimit(rest + 1 + (rest[1] == ' '), "|", '\n'));
         hosts[rest[0] - '0'].sh->storage_watch.due_ms = 0;
+        rearm(&hosts[rest[0] - '0']);
+    } else if (strcmp(word, "paths") == 0 && rest[0] >= '1' && rest[0] <= '0' + HOSTS_MAX) {
+        (void)snprintf(script.paths[rest[0] - '0'], sizeof script.paths[0], "%s\n",
+                       g_strdelimit(rest + 1 + (rest[1] == ' '), "|", '\n'));
+        hosts[rest[0] - '0'].sh->key_paths.due_ms = 0;
         rearm(&hosts[rest[0] - '0']);
     } else if (strcmp(word, "load") == 0 && rest[0] >= '1' && rest[0] <= '0' + HOSTS_MAX) {
         unsigned *load = script.load[rest[0] - '0'];

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/rc.h"
 #include "vm/reservations.h"
 
 #define LUN(device, inside)                                                                                  \
@@ -60,6 +61,8 @@ static void scsi_reservations_on_multipath_are_refused_if_qemu_pr_helper_lacks_s
     assert_int_equal(refusals(LUN("/dev/sdb", RESERVED), NULL), 0);
     assert_int_equal(refusals(LUN("/dev/mapper/36001", RESERVED), LUN("/dev/mapper/36001", "")), 1);
     assert_int_equal(refusals(LUN("/dev/mapper/36001", RESERVED), LUN("/dev/mapper/36001", RESERVED)), 0);
+    assert_int_equal(reservations_check_fence_scsi(root, "/dev/sdb,/dev/absent,", NULL), 0);
+    assert_int_equal(reservations_check_fence_scsi(root, "/dev/sdb, /dev/mapper/36001", NULL), RC_REFUSED);
     shell("printf 'libmpathpersist.so.0\\0' >>usr/bin/qemu-pr-helper");
     assert_int_equal(refusals(LUN("/dev/mapper/36001", RESERVED), NULL), 0);
 }

@@ -1,8 +1,9 @@
 # shellcheck shell=bash disable=SC2154
-# One emulated machine with Debian's kernel and no network device, for tests/nfs/run and tests/drbd/run.
+# One emulated machine with Debian's kernel and no network device, for tests/nfs/run and similar tests.
 #
 # The script that sources this sets `here`, `packages`, `modules`, and `name`, which must change whenever the cached
 # base system does. Its function copy_base_programs fills the directory `base`. Afterwards, it fills `top` and boots.
+# `unused_drivers` matches the first letter of the kernel's driver directories that are not unpacked.
 build=$(realpath "${LAB_BUILD:-$here/../../build/run}")
 package=${NFS_KERNEL:-$(apt-cache depends linux-image-amd64 | awk '/Depends: linux-image/ {print $2}')}
 release=${package#linux-image-}
@@ -19,7 +20,7 @@ unpack_packages() {
     (cd debs && apt-get -qq -o APT::Sandbox::User=root download "$package")
     for deb in debs/*.deb; do
         dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C root \
-            --exclude='*/drivers/[g-mo-u]*' --exclude='*/drivers/net/*/*' --exclude='*/sound'
+            --exclude="*/drivers/${unused_drivers:-[g-mo-u]}*" --exclude='*/drivers/net/*/*' --exclude='*/sound'
     done
 }
 

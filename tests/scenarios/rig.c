@@ -231,6 +231,7 @@ static uint32_t flag_of_word(const char *word)
         {"volume", EVF_VOLUME},
         {"ignore-uplink", EVF_IGNORE_UPLINK},
         {"after-crash", EVF_AFTER_CRASH},
+        {"repair", EVF_REPAIR},
     };
 
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {

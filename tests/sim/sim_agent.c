@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "sim_action.h"
+#include "sim_lease.h"
 #include "sim_pending.h"
 #include "sim_shutdown.h"
 #include "sim_sick.h"
@@ -64,12 +65,12 @@ static void launch(struct agent *a)
     step(a, a->not_before + between(500, 8 * MS));
 }
 
-/* The runner runs those with the same word one after the other. */
+/* The runner runs those with the same word one after the other. D20 relies on that even after a kill. */
 static bool must_wait(const struct agent *a)
 {
     for (const struct agent *b = sim.agents; b != NULL && a->serial[0] != '\0'; b = b->next) {
-        if (b != a && b->host == a->host && b->session == a->session && b->uid < a->uid && !b->killed &&
-            strcmp(b->serial, a->serial) == 0) {
+        if (b != a && b->host == a->host && b->session == a->session && b->uid < a->uid &&
+            (!b->killed || b->act == ACT_REPAIR_PATHS) && strcmp(b->serial, a->serial) == 0) {
             return true;
         }
     }
@@ -242,6 +243,9 @@ static void begin(struct agent *a)
         return;
     }
     a->phase = AP_BEGUN;
+    if (a->act == ACT_REPAIR_PATHS) {
+        paths_begin_repair(a);
+    }
     if (a->target_dies) {
         sim.stats.targets_died++;
         host_crash(&sim.hosts[a->target]);
@@ -475,6 +479,7 @@ static void advance(struct agent *a)
             world_act(a);
         }
         remove_agent(a);
+        launch_next(h->id);
         break;
     case AP_QUEUED:
         break;

@@ -28,4 +28,9 @@ void san_check_takeovers(const struct state *st);
 /* Reboots a host that was fenced from its disks, as `status` advises. Returns false if there is none. */
 bool san_repair(const struct state *st);
 
+/* ---- sim_paths.c ---- */
+void paths_check(struct agent *a);
+void paths_begin_repair(struct agent *a);
+void paths_repair(struct agent *a);
+
 #endif

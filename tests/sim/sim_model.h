@@ -198,7 +198,8 @@ struct host {
         uint64_t hindered_at;   /* when it was last unable to stop VMs */
         uint64_t daemon_ended_at;
     } lease;
-    bool has_key; /* its SCSI reservation key is registered */
+    bool has_key;        /* its SCSI reservation key is registered */
+    bool path_lacks_key; /* … but not on every path */
     struct net net;
     struct witness_way witness;
     struct disk disk;
@@ -414,6 +415,8 @@ enum act {
     ACT_PROCESSORS,
     ACT_CERTIFICATES,
     ACT_HOST_STORAGE,
+    ACT_CHECK_PATHS,
+    ACT_REPAIR_PATHS,
     ACT_CHECK_LIBVIRTD,
     ACT_RESTART_LIBVIRTD,
     ACT_LOAD,
@@ -489,6 +492,7 @@ struct agent {
     uint64_t nonce, write_nonce; /* … which has this nonce, and is to get that one */
     bool holds_arrivals;
     bool bars_node;
+    bool found_key;        /* ACT_REPAIR_PATHS: its host's key was on the LUN when it began */
     struct images defined; /* that its config names */
     uint64_t flaw;         /* of its config (sim_pending.h) */
     char state_file[PATH_SIZE];

@@ -125,6 +125,8 @@ static int kit_run(void *ctx, const struct run_spec *spec)
     r->timeout_ms = spec->timeout_ms;
     r->goes_on = spec->goes_on;
     r->urgent = spec->urgent;
+    r->bars_node = spec->bars_node;
+    snprintf(r->request, sizeof r->request, "%s", spec->request != NULL ? spec->request : "");
     snprintf(r->serial, sizeof r->serial, "%s", spec->serial != NULL ? spec->serial : "");
     snprintf(r->images, sizeof r->images, "%s", spec->images != NULL ? spec->images : "");
     snprintf(r->agent, sizeof r->agent, "%s", spec->agent);

@@ -21,7 +21,9 @@ struct kit_run { /* a program that the shell asked for */
     uint32_t timeout_ms;
     char serial[PATH_SIZE], images[PATH_SIZE];
     bool goes_on, urgent; /* as run_spec says */
-    struct event param;   /* its kv */
+    bool bars_node;
+    char request[PATH_SIZE];
+    struct event param; /* its kv */
     bool cancelled, over;
 };
 

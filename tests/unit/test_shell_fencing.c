@@ -330,7 +330,9 @@ static void lose_a_node_with_a_disk_fence(struct kit *k)
     r = kit_find(k, "on");
     assert_string_equal(event_get(&r->param, "plug"), "node1");
     kit_end(k, r, 0, "");
+    kit_end(k, kit_find(k, "repair-paths"), 0, "");
     state_fence(k->sh->replica.st, "san")->busy = 0; /* node 2 has ended it, too */
+    state_fence(k->sh->replica.st, "san")->registering = 0;
     state_fence(k->sh->replica.st, "san")->verified |= NODE_BIT(2);
     shell_view(k->sh, 1, 1, true, 3);
     kit_pass(k, 1000);
@@ -363,6 +365,7 @@ static void a_node_checks_its_own_scsi_reservation_key_before_removing_a_peers_k
     kit_end(&k, r, 2, "Status: OFF\n");
     assert_null(kit_find(&k, "off"));
     kit_end(&k, kit_find(&k, "on"), 0, ""); /* it registers anew, … */
+    kit_end(&k, kit_find(&k, "repair-paths"), 0, "");
     kit_pass(&k, 2000);
     kit_end(&k, kit_find(&k, "status"), 0, "Status: ON\n"); /* … and then it counts */
     r = kit_find(&k, "off");
@@ -371,6 +374,118 @@ static void a_node_checks_its_own_scsi_reservation_key_before_removing_a_peers_k
     kit_end(&k, kit_find(&k, "status"), 2, "Status: OFF\n");
     assert_int_equal(state_fence(shell_state(k.sh), "san")->cut, NODE_BIT(2));
     assert_int_equal(state_node(shell_state(k.sh), 2)->state, NODE_UNCLEAN);
+    kit_close(&k);
+}
+
+#define LACKS_KEY "multipath: yes\nunregistered: path sdb is not registered\n"
+
+/* Returns a fence_mpath device whose agent has registered the key of node 1. The paths are next. */
+static const struct fence_device *add_mpath_device(struct kit *k)
+{
+    struct kit_run *r;
+
+    two_nodes(k);
+    assert_int_equal(kit_command(k, EV_CMD_FENCE_ADD, "san", NULL, "agent", "fence_mpath", "nodes", "1",
+                                 "param.plug.node1", "0x00A1", "param.devices", "/dev/mapper/3600a", NULL),
+                     0);
+    r = kit_find(k, "on");
+    assert_string_equal(event_get(&r->param, "plug"), "a1");
+    kit_end(k, r, 0, "");
+    return state_fence(shell_state(k->sh), "san");
+}
+
+static const struct fence_device *begin_path_repair(struct kit *k)
+{
+    const struct fence_device *f = add_mpath_device(k);
+
+    kit_end(k, kit_find(k, "repair-paths"), 0, "");
+    kit_end(k, kit_find(k, "check-paths"), 0, LACKS_KEY);
+    assert_null(kit_find(k, "on"));
+    assert_int_equal(f->registering, NODE_BIT(1));
+    return f;
+}
+
+/* The agents report success although they have left paths out, as after the reboot of the holder. */
+static void a_key_counts_as_registered_only_if_a_path_has_it(void **state)
+{
+    struct kit k;
+    const struct fence_device *f = add_mpath_device(&k);
+
+    (void)state;
+    assert_int_equal(f->keyed, 0);
+    assert_string_equal(kit_find(&k, "repair-paths")->request, "a1 - /dev/mapper/3600a\n");
+    kit_end(&k, kit_find(&k, "repair-paths"), 0, LACKS_KEY "unwritable: no path is registered\n");
+    assert_int_equal(f->keyed, 0);
+    assert_non_null(strstr(f->error, "no path is registered"));
+    kit_pass(&k, 11000);
+    kit_end(&k, kit_find(&k, "on"), 0, "");
+    kit_end(&k, kit_find(&k, "repair-paths"), 0, LACKS_KEY);
+    assert_int_equal(f->keyed & f->unrepaired, NODE_BIT(1));
+    assert_string_equal(f->path_error, "node 'node1': path sdb is not registered");
+    kit_close(&k);
+}
+
+static void paths_are_checked_regularly_and_a_failed_repair_is_repeated_slowly(void **state)
+{
+    struct kit k;
+    const struct fence_device *f = begin_path_repair(&k);
+
+    (void)state;
+    kit_end(&k, kit_find(&k, "repair-paths"), 0, LACKS_KEY);
+    assert_int_equal(f->registering, 0);
+    kit_pass(&k, 10000);
+    kit_end(&k, kit_find(&k, "check-paths"), 0, LACKS_KEY);
+    kit_end(&k, kit_find(&k, "repair-paths"), 0, LACKS_KEY);
+    kit_pass(&k, 55000);
+    assert_null(kit_find(&k, "check-paths"));
+    kit_pass(&k, 5000);
+    kit_end(&k, kit_find(&k, "check-paths"), 0, "multipath: yes\nfingerprint: 77\n");
+    assert_int_equal(f->unrepaired, 0);
+    kit_pass(&k, 60000);
+    assert_string_equal(kit_find(&k, "check-paths")->request, "a1 77 /dev/mapper/3600a\n");
+    kit_end(&k, kit_find(&k, "check-paths"), 0, "multipath: yes\nfingerprint: 77\n");
+    kit_pass(&k, 10000);
+    kit_end(&k, kit_find(&k, "check-paths"), 1, LACKS_KEY);
+    assert_null(kit_find(&k, "repair-paths"));
+    kit_close(&k);
+}
+
+/* D20: only the runner's order and the lock of fence agents show that an earlier repair has ended. */
+static void a_path_repair_succeeds_only_after_all_earlier_ones_have_ended(void **state)
+{
+    struct kit k;
+    const struct fence_device *f = begin_path_repair(&k);
+    struct kit_run *r = kit_find(&k, "repair-paths");
+
+    (void)state;
+    assert_true(r->bars_node);
+    assert_string_equal(r->serial, "repair-paths san");
+    kit_end(&k, r, -1, "");
+    assert_int_equal(f->registering, NODE_BIT(1));
+    kit_pass(&k, 11000);
+    k.fence_orphans = true;
+    kit_end(&k, kit_find(&k, "repair-paths"), 0, "");
+    assert_int_equal(f->registering, NODE_BIT(1));
+    k.fence_orphans = false;
+    kit_pass(&k, 11000);
+    kit_end(&k, kit_find(&k, "repair-paths"), 0, "");
+    assert_int_equal(f->registering | f->unrepaired, 0);
+    kit_close(&k);
+}
+
+/* D20: the other nodes might be fencing this one. */
+static void a_node_that_loses_quorum_cancels_its_path_repair(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    begin_path_repair(&k);
+    r = kit_find(&k, "repair-paths");
+    assert_false(r->cancelled);
+    shell_view(k.sh, 1, 1, false, 4);
+    kit_pass(&k, 2500);
+    assert_true(r->cancelled);
     kit_close(&k);
 }
 
@@ -510,6 +625,10 @@ int main(void)
         cmocka_unit_test(no_fence_agent_is_prespawned_while_fencing_is_disabled),
         cmocka_unit_test(a_node_without_quorum_does_not_remove_a_peers_scsi_reservation_key),
         cmocka_unit_test(a_node_checks_its_own_scsi_reservation_key_before_removing_a_peers_key),
+        cmocka_unit_test(a_key_counts_as_registered_only_if_a_path_has_it),
+        cmocka_unit_test(paths_are_checked_regularly_and_a_failed_repair_is_repeated_slowly),
+        cmocka_unit_test(a_path_repair_succeeds_only_after_all_earlier_ones_have_ended),
+        cmocka_unit_test(a_node_that_loses_quorum_cancels_its_path_repair),
         cmocka_unit_test(fencing_repeats_a_failed_power_off_even_if_the_device_reports_off),
         cmocka_unit_test(a_node_with_two_pdus_is_fenced_only_if_both_report_off_at_the_same_time),
         cmocka_unit_test(fencing_does_not_power_off_the_second_pdu_after_quorum_is_lost),

@@ -278,6 +278,7 @@ static void build_host(struct run *run, const struct run_spec *spec)
     run->spec.action = g_strdup(spec->action);
     run->spec.input = g_strdup(spec->request);
     run->spec.whole = !spec->reports_progress;
+    run->spec.lock_path = spec->bars_node ? g_strdup(run->r->lock_path) : NULL;
 }
 
 static void build_alert(struct run *run, const struct run_spec *spec)

@@ -5,6 +5,7 @@
 #include "core/defaults.h"
 #include "core/node/certificate.h"
 #include "core/fence/policy.h"
+#include "core/fence/paths.h"
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
 #include "core/node/hung_libvirt.h"
@@ -332,6 +333,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_BALANCE_RESULT] = REACH_NAMED,
     [EV_CMD_RULE_ADD] = REACH_CLUSTER,
     [EV_FENCE_SEEN] = REACH_CLUSTER,
+    [EV_FENCE_PATHS] = REACH_CLUSTER,
     [EV_NODE_ADDRESS] = REACH_CLUSTER,
     [EV_NODE_PROCESSOR] = REACH_CLUSTER,
     [EV_NODE_OFFERS] = REACH_CLUSTER,
@@ -442,6 +444,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_POLICY] = apply_node_policy_acknowledged,
         [EV_QUORUM_OUTAGE] = apply_nothing,
         [EV_FENCE_SEEN] = apply_fence_status_report,
+        [EV_FENCE_PATHS] = apply_path_report,
         [EV_FENCE_REFUTED] = apply_false_power_off_report,
         [EV_WITNESS_REMOVED] = apply_witness_removed,
         [EV_NODE_PROCESSOR] = apply_node_cpu_report,

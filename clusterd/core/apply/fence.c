@@ -1,6 +1,7 @@
 /* fence.c - an operator's commands about fence devices. */
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
+#include "core/fence/keys.h"
 #include "core/fence/verify.h"
 #include "core/rolling/drill.h"
 
@@ -142,8 +143,10 @@ int cmd_fence_add(struct apply *a)
     fields_set_from_event(&fence_type, fence_type.command, a->e, a->s->level, f);
     f->level = (uint32_t)a->e->num;
     rc = fence_fill(f, a->e);
-    if (rc == 0 && check_params(a, f) == 0 && check_disk_fence_device_change(a, f, old) == 0) {
+    if (rc == 0 && check_params(a, f) == 0 && check_mpath_keys(a, f) == 0 &&
+        check_disk_fence_device_change(a, f, old) == 0) {
         fence_inherit_verification(a, f, old);
+        f->registering = old != NULL ? old->registering & f->nodes : 0; /* D20 */
         rc = state_add_fence(a->s, f);
     }
     if (rc != 0) {

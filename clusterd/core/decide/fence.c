@@ -403,24 +403,41 @@ const struct fence_device *fence_device_after(const struct state *s, uint32_t no
 
 /* ---- reservation keys (D7) ---- */
 
-void decide_key_registration(struct decide *d, const struct node *n)
+static void emit_key_job(struct decide *d, const struct node *n, const struct fence_device *f)
 {
-    for (unsigned i = 0; i < d->s->fences && decide_ready(d, n->id); i++) {
-        const struct fence_device *f = d->s->fence[i];
-        struct event *e;
+    bool is_repair = (f->keyed & NODE_BIT(n->id)) != 0;
+    struct event *e;
 
-        if (!fence_has_keys(d->s, f) ||
-            (f->nodes & ~(f->keyed | f->busy | f->wait | f->cut) & NODE_BIT(n->id)) == 0) {
-            continue;
-        }
+    if (!is_repair) {
         e = decide_emit(d, EV_JOB,
                         "node '%s' must register its reservation key before it can write to the disks of "
                         "fence device '%s' (D7)",
                         n->name, f->name);
-        if (e != NULL) {
-            e->num = JOB_KEY;
-            e->node = e->to = n->id;
-            text_copy(e->subject, sizeof e->subject, f->name);
+    } else if ((f->registering & NODE_BIT(n->id)) != 0) {
+        e = decide_emit(
+            d, EV_JOB,
+            "fence device '%s' cannot fence node '%s' until a repair of its paths has finished (D20)",
+            f->name, n->name);
+    } else {
+        e = decide_emit(
+            d, EV_JOB, "node '%s' cannot write through a path that lacks its reservation key (D20)", n->name);
+    }
+    if (e != NULL) {
+        e->num = JOB_KEY;
+        e->flags = is_repair ? EVF_REPAIR : 0;
+        e->node = e->to = n->id;
+        text_copy(e->subject, sizeof e->subject, f->name);
+    }
+}
+
+void decide_key_registration(struct decide *d, const struct node *n)
+{
+    for (unsigned i = 0; i < d->s->fences && decide_ready(d, n->id); i++) {
+        const struct fence_device *f = d->s->fence[i];
+        node_set due = f->nodes & (~f->keyed | f->repair_due | f->registering);
+
+        if (fence_has_keys(d->s, f) && (due & ~(f->busy | f->wait | f->cut) & NODE_BIT(n->id)) != 0) {
+            emit_key_job(d, n, f);
         }
     }
 }

@@ -128,6 +128,11 @@ static void describe_job(const struct state *s, const struct event *e, char *out
     } else if (kind == JOB_WAKE_ON_LAN) {
         text_format(out, size, "wake node '%s' by Wake-on-LAN from node '%s'", node_name(s, e->to),
                     node_name(s, e->node));
+    } else if (kind == JOB_KEY && (e->flags & EVF_REPAIR) != 0) {
+        text_format(
+            out, size,
+            "register the reservation key of node '%s' on all paths to the disks of fence device '%s'",
+            node_name(s, e->node), e->subject);
     } else if (job_row(kind)->subject == OF_FENCE) {
         text_format(out, size, "%s node '%s' by device '%s' from node '%s'",
                     kind == JOB_FENCE      ? "fence"
@@ -578,6 +583,9 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
                     : e->num == FENCE_SAYS_OFF ? "OFF"
                     : e->text != NULL          ? e->text
                                                : "no response");
+    } else if (e->kind == EV_FENCE_PATHS) {
+        text_format(out, size, "node '%s' checked its paths to the disks of fence device '%s': %s", name,
+                    e->subject, e->text != NULL ? e->text : "none lacks the reservation key");
     } else if (e->kind == EV_FENCE_REFUTED) {
         text_format(out, size, "node '%s' is running, although fence device '%s' reported it as powered off",
                     name, e->subject);

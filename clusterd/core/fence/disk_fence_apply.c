@@ -1,6 +1,7 @@
 /* disk_fence_apply.c - applies the results of disk fencing and of reservation key registrations (D7). */
 #include "core/fence/disk_fence.h"
 #include "core/fence/health.h"
+#include "core/fence/paths.h"
 #include "core/fence/policy.h"
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
@@ -32,13 +33,13 @@ void disk_fence_mark_keys_unregistered(struct state *s, const struct fence_devic
 }
 
 /* Returns a device for which the node was registering its key when it was lost, or NULL. That registration
- * could still reach the disks after the fence. */
+ * could still reach the disks after the fence (D20). */
 static const struct fence_device *find_device_registering_key(const struct state *s, uint32_t node,
                                                               uint32_t level)
 {
     const struct fence_device *f = state_fence_next(s, node, level, "");
 
-    while (f != NULL && (f->busy & NODE_BIT(node)) == 0) {
+    while (f != NULL && ((f->busy | f->registering) & NODE_BIT(node)) == 0) {
         f = state_fence_next(s, node, level, f->name);
     }
     return f;
@@ -131,6 +132,9 @@ void disk_fence_reset_joined_node(struct state *s, uint32_t node, bool new_boot)
         /* Forget that the device reported the node as OFF: if the node has rebooted, that report might
          * have been correct (N5). */
         f->said_off &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
+        if (new_boot) {
+            paths_reset_node(f, node); /* D20: nothing less proves that its agents have ended */
+        }
     }
 }
 
@@ -167,6 +171,9 @@ int check_key_registration_job(struct apply *a, const struct fence_device *f)
         return reject(a, RC_REFUSED, "node '%s' is already registering its reservation key",
                       a->s->node[a->e->node].name);
     }
+    if (paths_begin_job(a, state_fence(a->s, f->name)) != 0) {
+        return a->out->rc;
+    }
     state_fence(a->s, f->name)->busy |= bit;
     return 0;
 }
@@ -177,7 +184,7 @@ void apply_key_registration_result(struct apply *a, const struct job *j, const c
     node_set bit = NODE_BIT(j->node);
     char text[TEXT_SIZE];
 
-    if (f == NULL) {
+    if (f == NULL || paths_apply_job_result(a, f, j, error)) {
         return;
     }
     if (error == NULL) {

@@ -92,6 +92,19 @@ const char *fence_own(const struct kv *param, unsigned params, const char *key, 
     return NULL;
 }
 
+const char *fence_value(const struct kv *param, unsigned params, const char *key, size_t len,
+                        const char *node)
+{
+    const char *value = fence_own(param, params, key, len, node);
+
+    for (unsigned i = 0; i < params && value == NULL; i++) {
+        if (strncmp(param[i].key, key, len) == 0 && param[i].key[len] == '\0') {
+            value = param[i].value;
+        }
+    }
+    return value;
+}
+
 const char *fence_disk_name(const char *path, size_t len, size_t *name_len)
 {
     static const char *const before[] = {"/dev/disk/by-id/wwn-0x", "/dev/disk/by-id/scsi-3",

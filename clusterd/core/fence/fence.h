@@ -36,6 +36,9 @@ bool fence_key_is_address_or_user(const char *key);
 
 /* What KEY (the first len bytes of key) is for this node alone; NULL: nothing of its own. */
 const char *fence_own(const struct kv *param, unsigned params, const char *key, size_t len, const char *node);
+/* Like fence_own(), but falls back to the value for all nodes, as the agent's input does. */
+const char *fence_value(const struct kv *param, unsigned params, const char *key, size_t len,
+                        const char *node);
 /*
  * D7: the disk's world wide name in a path that an agent is given, which is the same on all hosts:
  * hexadecimal digits. NULL: it is named otherwise, as "/dev/sdc", which is another disk on each host and

@@ -4,6 +4,7 @@
 
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
+#include "core/fence/paths.h"
 #include "core/fence/verify.h"
 
 /* ---- logins ---- */
@@ -64,7 +65,7 @@ bool fence_level_works(const struct state *s, uint32_t node, uint32_t fence_leve
 {
     for (const struct fence_device *f = state_fence_next(s, node, fence_level, ""); f != NULL;
          f = state_fence_next(s, node, fence_level, f->name)) {
-        if (((f->failing | f->failed) & NODE_BIT(node)) != 0) {
+        if (((f->failing | f->failed | paths_nodes_with_stuck_repair(f)) & NODE_BIT(node)) != 0) {
             return false;
         }
     }

@@ -237,21 +237,6 @@ const char *fence_job_failure_reason(const struct apply *a, const struct job *j,
 
 /* ---- settings ---- */
 
-/* Returns the value that the agent receives for a parameter when it fences this node, or NULL. The
- * parameter's name is the first `len` bytes of `key`. */
-static const char *fence_param_value_for_node(const struct fence_device *f, const char *key, size_t len,
-                                              const char *node)
-{
-    const char *value = fence_own(f->param, f->params, key, len, node);
-
-    for (unsigned i = 0; i < f->params && value == NULL; i++) {
-        if (strncmp(f->param[i].key, key, len) == 0 && f->param[i].key[len] == '\0') {
-            value = f->param[i].value;
-        }
-    }
-    return value;
-}
-
 /* Whether each parameter of f that might select the machine has the same value in `other`, for this node
  * (N5). */
 static bool params_are_subset(const struct state *s, const struct fence_device *f,
@@ -260,8 +245,8 @@ static bool params_are_subset(const struct state *s, const struct fence_device *
     for (unsigned i = 0; i < f->params; i++) {
         const char *key = f->param[i].key;
         size_t len = strcspn(key, ".");
-        const char *x = fence_param_value_for_node(f, key, len, node),
-                   *y = fence_param_value_for_node(other, key, len, node);
+        const char *x = fence_value(f->param, f->params, key, len, node),
+                   *y = fence_value(other->param, other->params, key, len, node);
 
         if (!LEGACY_BELOW(s, 10) && fence_key_is_password(key)) {
             continue;

@@ -238,6 +238,11 @@ static const struct field fence_fields[] = {
     {MEMBER(fence_device, rejected), .level = 10},
     {MEMBER(fence_device, query_turn), .level = 10},
     {MEMBER(fence_device, query_error), .level = 10},
+    {MEMBER(fence_device, registering), .level = 11},
+    {MEMBER(fence_device, repair_due), .level = 11},
+    {MEMBER(fence_device, unrepaired), .level = 11},
+    {MEMBER(fence_device, multipath), .level = 11},
+    {MEMBER(fence_device, path_error), .level = 11},
 };
 const struct object_type fence_type = {"fence add", fence_fields, sizeof fence_fields / sizeof fence_fields[0]};
 

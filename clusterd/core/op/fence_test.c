@@ -6,15 +6,17 @@
 
 static int fence_test_begin(struct apply *a)
 {
+    struct fence_device *f = state_fence(a->s, a->e->subject);
     struct op *o;
 
-    if (state_fence(a->s, a->e->subject) == NULL) {
+    if (f == NULL) {
         return reject(a, RC_NOT_FOUND, "fence device '%s' does not exist", a->e->subject);
     }
     o = op_new(a, OP_FENCE_TEST, a->e->subject);
     if (o == NULL) {
         return a->out->rc;
     }
+    f->keyed &= ~f->unrepaired; /* they register again, because no repair brings back a missing key (D20) */
     op_become(a, o, OPS_RUNNING);
     return 0;
 }

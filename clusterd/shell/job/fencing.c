@@ -7,28 +7,34 @@
 
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
+#include "core/fence/keys.h"
 #include "core/fence/policy.h"
 #include "shell/run/agent_output.h"
 
 /* A host's last write to the witness is read within this time after its end. */
 #define LAST_HEARTBEAT_MS 1000
 
-/*
- * Adds the target's reservation key for fence_scsi, unless one is configured (D7). The agent's own keys
- * are unsuitable: a hash of the node's name may collide, and the position in corosync's list can change.
- */
+/* Adds the target's reservation key for fence_scsi, if clusterd chooses it (D7). */
 static bool put_scsi_key(struct jobs *js, const struct fence_device *f, uint32_t target, struct params *param)
 {
     const char *name = local_state_node_name(js->local, target);
+    char key[KEY_SIZE];
 
-    if (strcmp(f->agent, "fence_scsi") != 0 ||
-        fence_own(f->param, f->params, "key", strlen("key"), name) != NULL) {
+    if (!fence_generate_key(f, js->base->cfg.cluster, target, name, key)) {
         return false;
     }
-    params_put(param, "key", "c%07llx%04x",
-               (unsigned long long)(name_hash(js->base->cfg.cluster) & 0xfffffff), target);
+    params_put(param, "key", "%s", key);
     params_put(param, "plug", "%s", name);
     return true;
+}
+
+/* fence_mpath compares its key as a string with the output of mpathpersist. */
+static void put_fence_param(const struct fence_device *f, const char *name, const char *value,
+                            struct params *param)
+{
+    char key[KEY_SIZE];
+
+    params_put(param, name, "%s", fence_is_mpath_key(f, name) && key_normalize(value, key) ? key : value);
 }
 
 /* Adds the device's parameters for this target. Returns false if the device serves several nodes and no
@@ -43,10 +49,10 @@ static bool put_fence_params(const struct fence_device *f, const char *target, s
         char plain[NAME_SIZE];
 
         if (key[len] == '\0' && fence_own(f->param, f->params, key, len, target) == NULL) {
-            params_put(param, key, "%s", value);
+            put_fence_param(f, key, value, param);
         } else if (key[len] == '.' && strcmp(key + len + 1, target) == 0) {
             (void)snprintf(plain, sizeof plain, "%.*s", (int)len, key);
-            params_put(param, plain, "%s", value);
+            put_fence_param(f, plain, value, param);
             told = true;
         }
     }
@@ -60,11 +66,8 @@ static bool put_fence_params(const struct fence_device *f, const char *target, s
 static void disable_default_power_wait(const struct fence_device *f, const char *target, struct params *param)
 {
     static const char key[] = "power_wait";
-    bool is_set = fence_own(f->param, f->params, key, strlen(key), target) != NULL;
+    bool is_set = fence_value(f->param, f->params, key, strlen(key), target) != NULL;
 
-    for (unsigned i = 0; i < f->params; i++) {
-        is_set = is_set || strcmp(f->param[i].key, key) == 0;
-    }
     if (!is_set && strcmp(f->agent, "fence_ipmilan") == 0) {
         params_put(param, key, "0");
     }

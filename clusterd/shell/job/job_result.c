@@ -9,6 +9,7 @@
 #include "shell/job/alerting.h"
 #include "shell/job/fencing.h"
 #include "shell/job/job_params.h"
+#include "shell/job/key_paths.h"
 #include "core/vm/last_run.h"
 
 #define LOG_LINES_MAX 20
@@ -130,6 +131,10 @@ static void handle_job_action_result(struct jobs *js, struct run *r, const struc
     if (vm != NULL && obs == OBS_UNKNOWN && job_run_vm_state_check(js, r, vm) == 0) {
         return; /* the job finishes after the state check */
     }
+    if (r->job.kind == JOB_KEY && r->code == 0) {
+        key_paths_continue_registration(js, r);
+        return;
+    }
     if (r->job.kind == JOB_FENCE) {
         /* Only a status query proves that the node is off (S3). The query is made even after a failed
          * `off`; see retry_power_off_once(). */
@@ -225,6 +230,8 @@ void jobs_on_agent_done(struct jobs *js, struct run *r, const struct run_result 
         handle_vm_state_check_result(js, r, res);
     } else if (r->purpose == RUN_OWN_KEY) {
         fencing_on_own_key_check_done(js, r, res);
+    } else if (r->purpose == RUN_PATH_REPAIR) {
+        key_paths_on_repair_done(js, r, res);
     } else if (r->purpose == RUN_STATUS) {
         fencing_on_status_query_done(js, r, res);
     } else {

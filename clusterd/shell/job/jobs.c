@@ -16,6 +16,7 @@
 #include "shell/job/drill_step.h"
 #include "shell/job/fencing.h"
 #include "shell/job/job_params.h"
+#include "shell/job/key_paths.h"
 #include "shell/job/release_locks.h"
 
 /* ---- starting ---- */
@@ -79,6 +80,9 @@ static int start_agent(struct jobs *js, struct run *r)
         return job_run_volume_agent(js, r);
     case OF_FENCE:
         snprintf(r->device, sizeof r->device, "%s", r->job.subject);
+        if (r->job.kind == JOB_KEY && (r->job.flags & EVF_REPAIR) != 0) {
+            return key_paths_start_repair(js, r);
+        }
         return r->job.kind == JOB_FENCE ? fencing_start_power_off(js, r)
                                         : fencing_run_agent_action(js, r, job_row(r->job.kind)->action);
     case OF_ALERT:
@@ -351,6 +355,10 @@ void jobs_cancel(struct jobs *js)
         }
         if (r->job.kind == JOB_RELEASE_LOCKS) {
             release_locks_cancel_if_obsolete(js, r);
+            continue;
+        }
+        if (r->job.kind == JOB_KEY) {
+            key_paths_cancel_if_obsolete(js, r);
             continue;
         }
         if (r->job.kind == JOB_ALERT) {

@@ -20,6 +20,8 @@ enum run_purpose {
     RUN_ARBITER,      /* powers off an absent voter, without quorum (A11) */
     RUN_FENCE_PROBE,  /* verifies that a fence device reports ON for a running node (N5) */
     RUN_OWN_KEY,      /* before disk fencing, checks that this node's SCSI key is registered (D7) */
+    RUN_PATH_CHECK,   /* checks that each path to the disks has this node's SCSI key (D20) */
+    RUN_PATH_REPAIR,  /* registers the paths that lack it, as a step of JOB_KEY */
     RUN_INVENTORY,    /* lists this host's VMs (C3) */
     RUN_SELF_STOP,    /* stops or pauses a VM after loss of quorum (S2) */
     RUN_RECEIVE,      /* preloads a VM's memory while another node saves it (C1) */
