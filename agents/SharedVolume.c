@@ -8,6 +8,7 @@
  * hangs whoever touches it. Actions on one volume take turns by a lock, so one that hangs is named by the
  * next.
  */
+#include <glib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,6 +21,7 @@
 #include "common/rc.h"
 #include "disk/disk_keeper.h"
 #include "volume/driver.h"
+#include "volume/lvm.h"
 #include "volume/mounts.h"
 
 #define STORAGE      "the volume's storage"
@@ -305,6 +307,15 @@ static int release_locks(void)
     return rc == OCF_SUCCESS ? release_locks_of_clients(ocf_get("clients")) : rc;
 }
 
+/* ---- for libvirt's hook ---- */
+
+static int print_lvm_config(void)
+{
+    g_autofree char *config = lvm_config_without_dead_maps();
+
+    return config == NULL || puts(config) >= 0 ? OCF_SUCCESS : OCF_ERR_GENERIC;
+}
+
 static const struct ocf_param params[] = {VOLUME_AGENT_PARAMS(OCF_PARAM) OCF_PARAMS_END};
 
 static const struct ocf_action actions[] = {
@@ -326,6 +337,9 @@ static const struct ocf_action actions[] = {
      "Prints 'lock: granted' or 'lock: refused'."},
     {"release-locks", 30, 0, release_locks,
      "makes NFS 4 and CephFS servers drop the locks of the given clients. Their host must be powered off."},
+    {"lvm-config", 10, 0, print_lvm_config,
+     "prints an argument for LVM's option --config that hides multipath maps without a path, if there are "
+     "any."},
     {NULL, 0, 0, NULL, NULL},
 };
 

@@ -29,6 +29,7 @@ agents_host_host_SOURCES = \
 	agents/host/link_edit.c agents/host/link_edit.h \
 	agents/host/local_stop.c \
 	agents/host/paths.c agents/host/paths.h \
+	agents/host/luns.c agents/host/luns.h \
 	agents/host/power.c \
 	agents/host/probe.c agents/host/probe.h \
 	agents/host/probe_path.c \

@@ -14,6 +14,7 @@
 #include "common/rc.h"
 #include "host/creation.h"
 #include "host/drill.h"
+#include "host/luns.h"
 #include "host/paths.h"
 #include "host/storage.h"
 #include "host/update.h"
@@ -59,6 +60,7 @@ static const struct {
     {"renew", renew_host_cert_at_startup},
     {"certificates", run_periodic_certificate_maintenance},
     {"storage", storage_run_check},
+    {"luns", luns_run_check},
     {"vlans", vlan_apply_all},
     {"check-paths", paths_check},
     {"repair-paths", paths_repair},

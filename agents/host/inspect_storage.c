@@ -284,6 +284,25 @@ static struct json_object *read_requested_volume_sources(struct json_object *req
     return list;
 }
 
+/* Lists the multipath maps with `no_path_retry queue`. The kernel's table looks the same for a finite value.
+ */
+static struct json_object *read_maps_that_queue_forever(void)
+{
+    static const char *const args[] = {"multipathd", "show", "maps", "raw", "format", "%n %Q", NULL};
+    struct json_object *list = json_object_new_array();
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
+    char *text = read_program_output(args, &said) ? (char *)said.data : NULL, *line;
+
+    while ((line = strsep(&text, "\n")) != NULL) {
+        const char *name = strsep(&line, " ");
+
+        if (line != NULL && strcmp(g_strstrip(line), "on") == 0) {
+            append_json(list, json_object_new_string(name));
+        }
+    }
+    return list;
+}
+
 void inspect_volumes(struct json_object *request, struct json_object *facts)
 {
     struct json_object *mounts = read_mount_table("/proc/self/mounts", true),
@@ -305,6 +324,7 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
     }
     put_json(facts, "mounts", mounts);
     put_json(facts, "sources", sources);
+    put_json(facts, "queueing_maps", read_maps_that_queue_forever());
     put_json(facts, "fstab", read_mount_table("/etc/fstab", false));
 }
 

@@ -790,6 +790,9 @@ static int sync_image(const char *path)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
+    if (fd < 0 && errno == ENOENT && strncmp(path, "/dev/", 5) == 0) {
+        return OCF_SUCCESS; /* a removed LUN or an inactive logical volume has no cache */
+    }
     if (fd < 0 || fsync(fd) < 0) {
         return ocf_fail(OCF_ERR_GENERIC,
                         "VM '%s': cannot sync '%s', so the VM's last writes may exist only in this host's "

@@ -2,7 +2,8 @@
  * driver_device.c - the volume type `device`: an LVM volume group, or a directory of block devices that
  * has the same path on all nodes.
  *
- * The driver mounts nothing and writes nothing, because the devices' contents belong to the VMs.
+ * The driver mounts nothing and writes nothing, because the devices' contents belong to the VMs. It does not
+ * read them either: one dead LUN would block the volume. `host luns` checks those that VMs use.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -22,14 +23,14 @@
 
 #include "base/files.h"
 #include "base/ocf.h"
+#include "common/agent_protocol.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "volume/block_paths.h"
 #include "volume/disk_id.h"
 #include "volume/driver.h"
 #include "volume/lvm.h"
 
-#define GROUPS      "/run/clusterd/groups"
-#define BLOCK       4096
 #define SECTOR      512
 #define DEVICES_MAX 1024
 #define TRIES       10
@@ -38,10 +39,10 @@
 static struct {
     const char *name, *node, *source;
     dev_t dev[DEVICES_MAX];
-    unsigned n, answer;
+    unsigned n, available;
     uint64_t size_bytes;
-    char silent[PATH_MAX]; /* the last device that did not respond */
-    int why;               /* errno for that device */
+    char silent[PATH_MAX]; /* the last device that is not available */
+    const char *why;
 } v;
 
 static int fail_storage_not_connected(const char *reason)
@@ -71,17 +72,7 @@ static bool is_drbd_secondary(dev_t dev, uint64_t *size)
     return sectors > 0;
 }
 
-/* Whether the disk responds to a read. The descriptor must bypass the page cache (O_DIRECT). */
-static bool device_responds(int fd)
-{
-    void *block = NULL;
-    bool good = posix_memalign(&block, BLOCK, BLOCK) == 0 && pread(fd, block, BLOCK, 0) == BLOCK;
-
-    free(block);
-    return good;
-}
-
-/* Whether the device is missing from the list of probed devices, and that list is not full. Several names
+/* Whether the device is missing from the list of counted devices, and that list is not full. Several names
  * can lead to one device. */
 static bool is_uncounted_device(dev_t dev)
 {
@@ -93,43 +84,51 @@ static bool is_uncounted_device(dev_t dev)
     return v.n < DEVICES_MAX;
 }
 
-/* Adds a block device and its size to the volume's totals, and checks that it responds. With O_EXCL in
+/* Adds a block device and its size to the volume's totals, unless it has no path. With O_EXCL in
  * `extra_open_flags`, skips a device that this host has mounted or otherwise uses, because /dev/disk also
  * lists the host's own disks. */
-static void count_and_probe_device(const char *path, int extra_open_flags)
+static void count_device(const char *path, int extra_open_flags)
 {
     struct stat st;
     uint64_t size = 0;
+    const char *why;
     AUTO_CLOSE int fd = -1;
 
     if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode) || !is_uncounted_device(st.st_rdev)) {
         return;
     }
-    fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC | extra_open_flags);
-    if (fd < 0 && errno == EBUSY) {
-        return;
+    why = block_why_no_path("/sys", st.st_rdev);
+    if (why == NULL) {
+        fd = open(path, O_RDONLY | O_CLOEXEC | extra_open_flags);
+        if (fd < 0 && errno == EBUSY) {
+            return;
+        }
+        if (fd < 0 ? !is_drbd_secondary(st.st_rdev, &size) : ioctl(fd, BLKGETSIZE64, &size) != 0) {
+            why = strerror(errno);
+        }
     }
     v.dev[v.n++] = st.st_rdev;
-    if (fd < 0 ? is_drbd_secondary(st.st_rdev, &size)
-               : ioctl(fd, BLKGETSIZE64, &size) == 0 && device_responds(fd)) {
+    if (why == NULL) {
         v.size_bytes += size;
-        v.answer++;
+        v.available++;
     } else {
-        v.why = errno;
+        v.why = why;
         (void)snprintf(v.silent, sizeof v.silent, "%s", path);
     }
 }
 
-/* Fails if no device responded. Otherwise prints the volume's total and free space, and the LUNs that a
+/* Fails if no device is available. Otherwise prints the volume's total and free space, and the LUNs that a
  * fence device must block to cut this host off from the volume (D7). */
 static int report_capacity_and_luns(uint64_t size_bytes, uint64_t free_bytes)
 {
-    char luns[240], why[PATH_MAX + 100];
+    char luns[LUN_NAMES_SIZE], why[PATH_MAX + 100];
 
-    if (v.answer == 0) {
-        (void)snprintf(why, sizeof why, "device '%s' is not responding: %s", v.silent, strerror(v.why));
-        return v.n == 0 ? fail_storage_not_connected("no block devices for VMs were found")
-                        : fail_storage_not_connected(why);
+    if (v.n == 0) {
+        return fail_storage_not_connected("no block devices for VMs were found");
+    }
+    if (v.available == 0) {
+        (void)snprintf(why, sizeof why, "device '%s' is not responding: %s", v.silent, v.why);
+        return fail_storage_not_connected(why);
     }
     if (luns_list_under_devices("/sys", v.dev, v.n, luns, sizeof luns)) {
         ocf_say("luns: %s", luns);
@@ -151,11 +150,13 @@ static void create_lvm_group_marker(const char *group)
     char path[PATH_MAX];
     int fd;
 
-    (void)snprintf(path, sizeof path, GROUPS "/%s", group);
+    (void)snprintf(path, sizeof path, LVM_GROUP_MARKERS "/%s", group);
     if (access(path, F_OK) == 0) {
         return;
     }
-    fd = files_mkdirs(GROUPS, 0755, NULL) == RC_OK ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644) : -1;
+    fd = files_mkdirs(LVM_GROUP_MARKERS, 0755, NULL) == RC_OK
+             ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644)
+             : -1;
     if (fd < 0) {
         ocf_say("note: cannot create '%s': %s; the disks of this volume will not be activated automatically "
                 "when a VM starts",
@@ -172,9 +173,9 @@ static int remove_lvm_group_marker(const struct volume *volume)
     const char *group = is_drbd_path(volume->location) ? "drbd" : lvm_group_name(volume->location);
     char path[PATH_MAX];
 
-    if (group != NULL && snprintf(path, sizeof path, GROUPS "/%s", group) < (int)sizeof path) {
+    if (group != NULL && snprintf(path, sizeof path, LVM_GROUP_MARKERS "/%s", group) < (int)sizeof path) {
         (void)unlink(path);
-        (void)rmdir(GROUPS); /* without this directory, libvirt's hook does nothing */
+        (void)rmdir(LVM_GROUP_MARKERS); /* without this directory, libvirt's hook does nothing */
     }
     return OCF_SUCCESS;
 }
@@ -189,10 +190,7 @@ static int check_lvm_group(const struct lvm_group *g)
         return OCF_ERR_INSTALLED;
     }
     for (const char *disk = (const char *)g->disks.data; disk < end; disk += strlen(disk) + 1) {
-        count_and_probe_device(disk, 0);
-    }
-    if (v.answer < v.n) {
-        v.answer = 0; /* fail if any disk is down: a logical volume could be on it */
+        count_device(disk, 0);
     }
     if (g->by_itself) {
         ocf_say("note: volume '%s': LVM group '%s' is activated on every host at boot, but only the cluster "
@@ -217,7 +215,7 @@ static bool scan_device_directory(const char *folder, bool include_subdirs)
         if (include_subdirs && entry[i]->d_type == DT_DIR && entry[i]->d_name[0] != '.') {
             (void)scan_device_directory(path, false);
         } else {
-            count_and_probe_device(path, O_EXCL);
+            count_device(path, O_EXCL);
         }
         free(entry[i]);
     }
@@ -249,8 +247,8 @@ static int check_device_directory(const char *lvm_error)
     return report_capacity_and_luns(v.size_bytes, 0);
 }
 
-/* Checks that the devices are present and respond; prints their size and their LUNs. */
-static int check_volume_devices_respond(const struct volume *volume)
+/* Checks that the devices are present; prints their size and their LUNs. */
+static int check_volume_devices(const struct volume *volume)
 {
     const char *group = lvm_group_name(volume->location);
     struct err e = ERR_INIT;
@@ -268,9 +266,9 @@ static int check_volume_devices_respond(const struct volume *volume)
 const struct volume_driver device_driver = {
     .type = "device",
     .late = BOUNDED_KILL,
-    .start = check_volume_devices_respond,
-    .monitor = check_volume_devices_respond,
-    .validate = check_volume_devices_respond,
-    .mount = check_volume_devices_respond,
+    .start = check_volume_devices,
+    .monitor = check_volume_devices,
+    .validate = check_volume_devices,
+    .mount = check_volume_devices,
     .detach = remove_lvm_group_marker,
 };

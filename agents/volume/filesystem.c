@@ -16,6 +16,7 @@
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
+#include "common/agent_protocol.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/rc.h"
@@ -116,7 +117,7 @@ static int print_free_and_total_space(const struct volume *v)
 /* Prints the LUNs that a fence device must block to cut this host off from the volume (D7). */
 static void print_luns(const struct volume *v)
 {
-    char luns[240];
+    char luns[LUN_NAMES_SIZE];
     struct stat st;
 
     if (stat(v->path, &st) == 0 && luns_list_under_device("/sys", st.st_dev, luns, sizeof luns)) {

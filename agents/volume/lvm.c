@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <linux/fs.h>
@@ -16,6 +17,7 @@
 #include "common/hash.h"
 #include "common/rc.h"
 #include "common/units.h"
+#include "volume/block_paths.h"
 
 #define DISKS_MAX   32
 #define EXTEND_ARGS 7 /* of lvextend, before the ranges of extents */
@@ -27,6 +29,59 @@ const char *lvm_group_name(const char *path)
                    strcmp(path, "/dev/mapper") != 0
                ? path + 5
                : NULL;
+}
+
+/* ---- running LVM ---- */
+
+static void reject_map(void *ctx, const char *name)
+{
+    GString *config = ctx;
+
+    g_string_append_printf(config, "%s\"r|^/dev/%s$|\"", config->len == 0 ? "devices/filter=[" : ",", name);
+}
+
+/* The option would replace the host's own filter, and so expose devices that the host hides. */
+static bool host_has_own_filter(void)
+{
+    CLEANUP(buf_fini) struct buf said = BUF_INIT;
+    const char *const args[] = {"lvmconfig", "--typeconfig", "diff", NULL};
+
+    if (program_capture_output(args, &said, NULL) != RC_OK) {
+        return true;
+    }
+    buf_u8(&said, 0);
+    return said.failed || strstr((const char *)said.data, "\tfilter=") != NULL;
+}
+
+char *lvm_config_without_dead_maps(void)
+{
+    GString *config = g_string_new(NULL);
+    bool is_needed;
+
+    block_for_each_map_without_path("/sys", reject_map, config);
+    is_needed = config->len > 0 && !host_has_own_filter();
+    return g_string_free(g_string_append_c(config, ']'), !is_needed);
+}
+
+/* `out` receives the program's standard output, unless it is NULL. */
+static int run_lvm(const char *const *args, struct buf *out, struct err *e)
+{
+    g_autofree char *config = lvm_config_without_dead_maps();
+    g_autofree const char **longer = NULL;
+    size_t n = 0;
+
+    if (config != NULL) {
+        while (args[n] != NULL) {
+            n++;
+        }
+        longer = g_new(const char *, n + 3);
+        longer[0] = args[0];
+        longer[1] = "--config";
+        longer[2] = config;
+        memcpy(longer + 3, args + 1, n * sizeof *args);
+        args = longer;
+    }
+    return out != NULL ? program_capture_output(args, out, e) : program_run(args, e);
 }
 
 /* ---- parsing LVM reports: one row per object, with fields separated by '|' ---- */
@@ -65,7 +120,7 @@ static int run_lvm_report(const char *program, const char *fields, const char *g
     const char *const args[] = {
         program, "--noheadings", "--nosuffix", "--units",       "b", "--separator", "|",
         "-o",    fields,         "--",         group_or_volume, NULL};
-    int rc = program_capture_output(args, rows, e);
+    int rc = run_lvm(args, rows, e);
 
     buf_u8(rows, 0);
     return rc == RC_OK && rows->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
@@ -101,6 +156,47 @@ void lvm_group_fini(struct lvm_group *g)
     buf_fini(&g->disks);
 }
 
+bool lvm_group_is_managed(const char *name)
+{
+    g_autofree char *marker = g_build_filename(LVM_GROUP_MARKERS, name, NULL);
+
+    return g_file_test(marker, G_FILE_TEST_IS_REGULAR);
+}
+
+int lvm_group_list_segments(const char *name, struct buf *segments, struct err *e)
+{
+    return run_lvm_report("lvs", "lv_name,devices", name, segments, e);
+}
+
+/* Returns the next path of a "devices" field, such as "/dev/sdb(0),/dev/sdc(0)", or NULL after the last. */
+static const char *next_device(char **field)
+{
+    char *device = strsep(field, ",");
+
+    if (device != NULL) {
+        device[strcspn(device, "(")] = '\0';
+    }
+    return device;
+}
+
+void lvm_for_each_physical_volume(const char *segments, const char *volume_name,
+                                  void (*visit)(void *ctx, const char *path), void *ctx)
+{
+    g_autofree char *copy = g_strdup(segments);
+    char *text = copy, *row;
+    const char *device;
+
+    while ((row = next_row(&text)) != NULL) {
+        bool matches = strcmp(next_field(&row), volume_name) == 0;
+
+        while (matches && (device = next_device(&row)) != NULL) {
+            if (device[0] == '/' || device[0] == '[') { /* else a hidden volume, as in RAID */
+                visit(ctx, device);
+            }
+        }
+    }
+}
+
 const char *lvm_group_activation_mode(const char *name)
 {
     CLEANUP(buf_fini) struct buf rows = BUF_INIT;
@@ -122,17 +218,16 @@ struct disks {
     unsigned n;
 };
 
-/* Adds the IDs of the disks in an lvs "devices" field, such as "/dev/sdb(0),/dev/sdc(0)". Returns false if
- * a disk has no WWN. */
+/* Adds the IDs of the disks in an lvs "devices" field. Returns false if a disk has no WWN. */
 static bool add_physical_disk_ids(struct disks *d, const char *sysfs_root, char *devices_field)
 {
-    char id[DISK_ID_SIZE], *part;
+    char id[DISK_ID_SIZE];
+    const char *part;
     struct stat st;
 
-    while ((part = strsep(&devices_field, ",")) != NULL) {
+    while ((part = next_device(&devices_field)) != NULL) {
         unsigned i = 0;
 
-        part[strcspn(part, "(")] = '\0';
         if (stat(part, &st) < 0 || !S_ISBLK(st.st_mode) ||
             !disk_id_of_block_device(sysfs_root, st.st_rdev, id)) {
             return false;
@@ -275,7 +370,7 @@ static int create_volume(const char *path, const char *vm_uuid, uint64_t bytes, 
                                     group,
                                     NULL};
 
-        rc = program_run(args, e);
+        rc = run_lvm(args, NULL, e);
     }
     return rc;
 }
@@ -305,7 +400,7 @@ int lvm_volume_get_size(const char *path, uint64_t *bytes, struct err *e)
 
     split_volume_path(path, group, &name);
     (void)snprintf(select, sizeof select, "lv_name=\"%.200s\"", name);
-    rc = program_capture_output(args, &said, e);
+    rc = run_lvm(args, &said, e);
     buf_u8(&said, 0);
     if (rc == RC_OK && said.failed) {
         rc = err_set(e, RC_NO_MEMORY, "out of memory");
@@ -319,7 +414,7 @@ static int read_segments(const char *path, const char *field, struct buf *out, s
 {
     const char *const args[] = {"lvs", "--noheadings", "--segments", "-o", field, "--", path, NULL};
 
-    if (program_capture_output(args, out, e) != RC_OK) {
+    if (run_lvm(args, out, e) != RC_OK) {
         return e->rc;
     }
     buf_u8(out, 0);
@@ -354,7 +449,7 @@ static int extend_volume(const char *path, uint64_t bytes, char *extents, struct
     while (args[n] != NULL) {
         args[++n] = strtok_r(NULL, SPACE, &rest);
     }
-    return program_run(args, e);
+    return run_lvm(args, NULL, e);
 }
 
 int lvm_volume_grow(const char *path, uint64_t bytes, struct err *e)
@@ -453,7 +548,7 @@ static int query_logical_volume_state(const char *path, const char *vm_uuid, boo
                                     "--select", select,         "--", group,
                                     NULL};
 
-        rc = program_capture_output(args, &said, e);
+        rc = run_lvm(args, &said, e);
     }
     buf_u8(&said, 0);
     text = rc == RC_OK && !said.failed ? (const char *)said.data : "";
@@ -472,12 +567,12 @@ int lvm_volume_activate(const char *path, bool active, struct err *e)
         split_volume_path(path, group, &name);
         args[2] = lvm_group_activation_mode(group);
     }
-    return program_run(args, e);
+    return run_lvm(args, NULL, e);
 }
 
 int lvm_volume_refresh(const char *path, struct err *e)
 {
-    return program_run((const char *const[]){"lvchange", "--refresh", lvm_name_of_path(path), NULL}, e);
+    return run_lvm((const char *const[]){"lvchange", "--refresh", lvm_name_of_path(path), NULL}, NULL, e);
 }
 
 int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
@@ -498,5 +593,5 @@ int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
         err_hint(e, "when you no longer need the logical volume, run: lvremove %s", lvm_name_of_path(path));
         return RC_REFUSED;
     }
-    return program_run(args, e);
+    return run_lvm(args, NULL, e);
 }

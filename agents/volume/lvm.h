@@ -15,6 +15,9 @@
 #include "common/err.h"
 #include "volume/disk_id.h"
 
+/* A file for each group that a volume uses. It makes libvirt's hook activate the group's disks for a VM. */
+#define LVM_GROUP_MARKERS "/run/clusterd/groups"
+
 struct lvm_group {
     uint64_t size_bytes, free_bytes;
     char uuid[40];
@@ -28,6 +31,17 @@ const char *lvm_group_name(const char *path);
  * lvm_group_fini() afterwards. */
 int lvm_group_read(const char *name, struct lvm_group *out, struct err *e);
 void lvm_group_fini(struct lvm_group *g);
+/* LVM reads every device, and hangs on a multipath map that queues I/O. Returns an argument for --config that
+ * hides the maps without a path, or NULL if there are none or the host sets `filter`. Use g_free(). */
+char *lvm_config_without_dead_maps(void);
+/* Whether a volume of the cluster uses the group on this host. */
+bool lvm_group_is_managed(const char *name);
+/* Lists the segments of all logical volumes in the group, as a NUL-terminated text. */
+int lvm_group_list_segments(const char *name, struct buf *segments, struct err *e);
+/* Calls `visit` with each physical volume that those segments show for one logical volume. For a missing
+ * one, the path is "[unknown]". */
+void lvm_for_each_physical_volume(const char *segments, const char *volume_name,
+                                  void (*visit)(void *ctx, const char *path), void *ctx);
 /* Returns the argument for `lvchange --activate`: "sy" (shared) if lvmlockd manages the group, and
  * otherwise "y". With lvmlockd, "y" is exclusive and would prevent live migration. */
 const char *lvm_group_activation_mode(const char *name);

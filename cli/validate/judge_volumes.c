@@ -456,6 +456,34 @@ static void check_fstab_nfs_entries(const struct inspected *host, struct finding
     }
 }
 
+static bool has_block_volume(const struct inspection *in)
+{
+    struct json_object *volumes = out_get(in->status, "volumes");
+
+    return out_find(volumes, "type", "device") != NULL || out_find(volumes, "type", "exclusive") != NULL;
+}
+
+/* clusterd's own checks avoid such a map, but QEMU does not. */
+static void check_multipath_queueing(const struct inspection *in, const struct inspected *host,
+                                     struct findings *f)
+{
+    struct json_object *maps = out_get(judge_get_host_topic_facts(host, "volumes"), "queueing_maps");
+    const size_t n = out_length(maps);
+
+    if (n == 0 || !has_block_volume(in)) {
+        return;
+    }
+    findings_add(
+        f, WARNING, host->host, "multipath",
+        "set a limit above the array's failover time, such as 'no_path_retry 12' (60 s), in the "
+        "section 'overrides' of /etc/multipath.conf, then run: multipathd reconfigure",
+        "multipath queues I/O forever (no_path_retry queue) for '%s'%s. If such a LUN is lost, its VM "
+        "hangs instead of pausing, and can be neither migrated nor stopped until the LUN returns or "
+        "the host is fenced",
+        json_object_get_string(json_object_array_get_idx(maps, 0)),
+        n > 1 ? cli_format(" and %zu more", n - 1).text : "");
+}
+
 void judge_volumes(const struct inspection *in, struct findings *f)
 {
     unsigned known = 0, n = check_shared_mounts(in, true, f) + check_unmounted_volumes(in, f);
@@ -463,6 +491,7 @@ void judge_volumes(const struct inspection *in, struct findings *f)
     n = n > 0 ? n : check_shared_mounts(in, false, f);
     for (unsigned i = 0; i < in->hosts; i++) {
         known += judge_get_host_topic_facts(&in->host[i], "volumes") != NULL;
+        check_multipath_queueing(in, &in->host[i], f);
         check_volume_sources_on_host(in, &in->host[i], f);
         check_fstab_nfs_entries(&in->host[i], f);
     }

@@ -409,6 +409,9 @@ enum { META_PARAMS(X) };
 #define DEFINITION_END  '\f'
 #define DEFINITIONS_MAX 128 /* the maximum number of domain XMLs in the input file of `needs-many` */
 
+#define LUN_NAMES_SIZE 1000 /* a list of 30 WWNs, which fits one line of output */
+#define LUNS_PER_CHECK 128  /* the maximum number of disks in a request to `host luns` */
+
 /* The value of the result `machine` if the host has reported no features for the VM's emulator. */
 #define MACHINE_UNCHECKED "unchecked"
 
@@ -423,6 +426,7 @@ enum result_route {
      * definition. */
     TO_DEFINITION = 8,
     TO_STORAGE = 16, /* Copied into EV_NODE_STORAGE. */
+    TO_LUNS = 32,    /* Copied into EV_NODE_LUNS, in the agent's order. */
 };
 
 struct result_row {
@@ -460,7 +464,7 @@ struct result_row {
     X(host, .to = TO_JOB | TO_SHELL)                                                                         \
     X(abroad, .to = TO_JOB)                  /* H1: import outcome: "no" (VM left the host) or "there" */    \
     X(settled, .to = TO_JOB)                 /* D2: "yes" if the VM's files are known after a disk move */   \
-    X(luns, .to = TO_JOB)                    /* world wide names of a volume's disks */                      \
+    X(luns, .to = TO_JOB, .repeats = true)   /* world wide names of a volume's disks */                      \
     X(dead, .to = TO_JOB)                    /* D8: writes here can no longer reach the storage */           \
     X(network, .to = TO_JOB | TO_DEFINITION) /* the network that a migration used, or a network of the VM */ \
     X(passed, .to = TO_JOB)                  /* why a migration skipped other networks */                    \
@@ -536,10 +540,10 @@ struct result_row {
     X(features, .to = TO_SHELL)                                                                              \
     X(host_cpu, .to = TO_SHELL) /* the VM's CPU model is copied from whichever host it moves to */           \
     X(models, .to = TO_SHELL)                                                                                \
-    X(offers, .to = TO_SHELL)  /* host features, as in domain/features.h */                                  \
-    X(machine, .to = TO_SHELL) /* a running VM's UUID and QEMU machine type */                               \
-    X(vm, .to = TO_SHELL)      /* UUID of the VM that the preceding CPU features belong to */                \
-    X(end, .to = TO_SHELL)     /* ends the CPU or feature lists of the host, or of one VM */                 \
+    X(offers, .to = TO_SHELL)       /* host features, as in domain/features.h */                             \
+    X(machine, .to = TO_SHELL)      /* a running VM's UUID and QEMU machine type */                          \
+    X(vm, .to = TO_SHELL | TO_LUNS) /* the VM that CPU features or a LUN belong to */                        \
+    X(end, .to = TO_SHELL)          /* ends the CPU or feature lists of the host, or of one VM */            \
     /* Results of SharedVolume's `verify` (D9). */                                                           \
     X(nonce, .to = TO_SHELL)                                                                                 \
     X(full, .to = TO_SHELL)      /* there is no space for the next nonce */                                  \
@@ -566,6 +570,11 @@ struct result_row {
     X(needed, .to = TO_STORAGE)                                                                              \
     X(outdated, .to = TO_STORAGE)                                                                            \
     X(has_witness, .to = TO_STORAGE)                                                                         \
+    /* Results of `host luns`, which also prints `vm` (core/volume/luns.h). */                               \
+    X(lun, .to = TO_LUNS)                                                                                    \
+    X(reachable, .to = TO_LUNS)                                                                              \
+    X(unreachable, .to = TO_LUNS)                                                                            \
+    X(absent, .to = TO_LUNS)                                                                                 \
     /* Results of `host certificates`. */                                                                    \
     X(serials, .to = TO_SHELL)                                                                               \
     X(trouble, .to = TO_SHELL)                                                                               \

@@ -225,6 +225,7 @@ libcore_a_SOURCES = \
 	clusterd/core/volume/lost_path.h \
 	clusterd/core/volume/lost_path_apply.c \
 	clusterd/core/volume/lost_path_decide.c \
+	clusterd/core/volume/luns.c clusterd/core/volume/luns.h \
 	clusterd/core/volume/storage_driver.c clusterd/core/volume/storage_driver.h \
 	clusterd/core/volume/volume_accept.c \
 	clusterd/core/volume/volume_identity.c clusterd/core/volume/volume_identity.h \

@@ -114,7 +114,7 @@ enum deadline_kind {
     DL_SELF_FENCE, /* id = node, n = loss: its watchdog has reset it by then (W2) */
     DL_ENDED,      /* id = node, n = loss: it has ended its VMs by itself by then (S2), says D7 */
     DL_KEY,        /* id = hash of the fence device's name ^ node, n = 0: pause before it registers its key */
-    DL_LOSS,       /* id = hash of the volume's name ^ node, n = the loss: the node misses it for long (D8) */
+    DL_LOSS,       /* id = hash of a volume or VM ^ node, n = the loss: the node misses it for long (D8) */
     DL_LIBVIRT,    /* id = node, n = the hang and libvirt_fence_ms: the node may be fenced now (N6) */
     DL_WAKE,       /* id = op, n = tries: pause before a sleeping node is powered on again (N7) */
     DL_SCHEDULE,   /* id = op, n = tries: its scheduled time may have come (REQ-F12) */

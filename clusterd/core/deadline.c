@@ -153,6 +153,7 @@ static void vm_deadlines(const struct state *s, void (*cb)(void *ctx, const stru
                                        backoff_ms(2000, vm->copy->tries, COPY_PAUSE_MS)});
         }
         turn_list_deadlines(vm, cb, ctx);
+        loss_list_lun_deadline(s, vm, cb, ctx);
         room_list_deadlines(vm, cb, ctx);
         if (vm->op != 0 && order_find_awaited_dependency(s, NULL, vm) != NULL) {
             cb(ctx, &(struct deadline){DL_ORDER, vm->op, 0, s->opt.start_after_timeout_ms});

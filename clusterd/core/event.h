@@ -317,7 +317,9 @@
     X(EV_NODE_SLOW_DISK, "node-slow-disk", 'D', 11)                                                          \
     /* D20: node has checked its paths to the disks of fence device `subject`, after entry `index`; num = 1: \
      * some are multipath devices; text = a path that lacks its key */                                       \
-    X(EV_FENCE_PATHS, "fence-paths", 'F', 11)
+    X(EV_FENCE_PATHS, "fence-paths", 'F', 11)                                                                \
+    /* D7, D8: node; index = applied when the check began; kv as in volume/luns.h */                         \
+    X(EV_NODE_LUNS, "node-luns", 'F', 11)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "core/state_edit.h"
+#include "core/volume/luns.h"
 
 struct state *state_new(void)
 {
@@ -63,6 +64,7 @@ void vm_free(struct vm *vm)
             free(vm->readiness.finding[i]);
         }
         free(vm->readiness.host_backing);
+        luns_fini(&vm->luns);
         free(vm->images.record);
         free(vm->xml);
         free(vm->disk);

@@ -666,6 +666,32 @@ struct vm_room {
     uint32_t awaited_host; /* level 11: the node whose shutdown stopped the VM, while it may be rebooting */
 };
 
+/* D7, D8: a disk of a VM on a `device` volume (volume/luns.h). Level 11. */
+struct lun_nodes {
+    node_set reachable, failed, absent; /* by each node's last report */
+    node_set named;                     /* have found the disk on the LUNs in `names` */
+    node_set confirmed;                 /* have read it since the VM's loss has lasted for storage_loss_ms */
+};
+struct vm_lun {
+    char disk[PATH_SIZE];
+    char *names; /* owned, or NULL: WWNs, as in struct volume */
+    struct lun_nodes on;
+    char *error;       /* owned, or NULL: of the last failure … */
+    int64_t failed_ms; /* … and its time */
+};
+/* A node that has the VM cannot reach one of its LUNs. */
+struct lun_loss {
+    uint32_t node;    /* 0: there is none */
+    uint64_t index;   /* the entry that began it */
+    uint64_t long_at; /* the entry at which storage_loss_ms expired; 0: it has not */
+};
+struct vm_luns {
+    struct vm_lun *lun; /* owned */
+    unsigned n;
+    uint64_t resized; /* checks that began before this entry are out of date */
+    struct lun_loss loss;
+};
+
 /* D10: a VM that was removed may be added again with older disks. */
 #define REMOVED_KEPT 64
 struct removed_vm {
@@ -777,6 +803,7 @@ struct vm {
     uint64_t left_by_failback; /* the last failback that could not return it */
     struct vm_shutdown shutdown;
     struct vm_room room;
+    struct vm_luns luns;
     char unstored[TEXT_SIZE]; /* level 11: changes to the running VM that its definition lacks, and why */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
@@ -873,7 +900,7 @@ struct volume {
     char drains_to[NAME_SIZE]; /* the volume that its disks move to; empty: it is not being drained */
     uint64_t drain_limit;      /* bytes a second that each of them may write meanwhile; 0: as ever */
     /* Level 6, D7: the disks that it lies on, by their world wide names; empty: not known. */
-    char luns[PATH_SIZE];
+    char luns[LUN_NAMES_SIZE];
     node_set on_luns; /* nodes that have said so: they reach it no other way */
     /* Level 6: VMs that were started from it since this entry, and its time (order.c). */
     uint32_t starts;

@@ -57,6 +57,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_object.c \
 	clusterd/service/view_op.c \
 	clusterd/service/view_problem.c \
+	clusterd/service/view_problem_luns.c \
 	clusterd/service/view_problem_node.c \
 	clusterd/service/view_details.c clusterd/service/view_details.h \
 	clusterd/service/view_disk_locks.c \

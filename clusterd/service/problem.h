@@ -96,6 +96,9 @@ enum severity {
     /* Volumes. */ \
     X(VOLUME_NEARLY_FULL, "volume-nearly-full", RISK) \
     X(VOLUME_MISSING, "volume-missing", DOWN) /* failed to come online on some nodes */ \
+    X(LUN_LOST, "lun-lost", DOWN) /* a VM's node has lost access to one of its LUNs (D8) */ \
+    X(LUN_UNREACHABLE, "lun-unreachable", RISK) /* other nodes have */ \
+    X(LUN_NOT_FENCED, "lun-not-fenced", RISK) /* disk fencing does not cover a VM's disk (D7) */ \
     X(VOLUME_LOST, "volume-lost", DOWN) /* a node has lost access to the volume (D8) */ \
     X(VOLUME_UNVERIFIED, "volume-unverified", RISK) /* a node cannot check that its storage is right (D9) */ \
     X(VOLUME_WRONG_STORAGE, "volume-wrong-storage", DOWN) /* a node has mounted other storage (D9) */ \

@@ -7,6 +7,7 @@
 
 #include "common/cleanup.h"
 #include "core/state_edit.h"
+#include "core/volume/luns.h"
 
 #define CAUSE_IS_CAPACITY "capacity" /* a mark until the problems are grouped */
 
@@ -113,7 +114,7 @@ static struct json_object *find_volume_cause(const struct grouping *g, const str
             return find_problem(g, "volume-nearly-full", vol->name);
         }
     }
-    return NULL;
+    return vm_nodes_with_failed_lun(vm) != 0 ? find_problem(g, "lun-lost", vm->name) : NULL;
 }
 
 static void describe_volume_impact(const struct grouping *g, struct json_object *cause)
@@ -155,7 +156,7 @@ static void add_volume_causes(struct grouping *g)
     for (size_t i = 0; i < list_length(g->list); i++) {
         struct json_object *problem = json_object_array_get_idx(g->list, i);
 
-        if (has_code(problem, "@(volume-lost|volumes-lost|volume-nearly-full)")) {
+        if (has_code(problem, "@(volume-lost|volumes-lost|lun-lost|volume-nearly-full)")) {
             describe_volume_impact(g, problem);
         }
     }

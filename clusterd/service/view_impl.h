@@ -140,6 +140,11 @@ bool view_volume_is_unreachable(const struct state *s, const struct volume *vol)
 bool view_vm_is_paused_by_full_volume(const struct vm *vm, const struct volume *vol);
 void view_vm_problems(const struct view *v, struct json_object *problems);
 void view_volume_problems(const struct view *v, struct json_object *list);
+/* If the node's stalled VMs can leave only by fencing, and something prevents that, returns true with the
+ * reason. Always writes the hint for a loss of storage on the node. */
+bool view_storage_loss_hint(const struct view *v, const struct node *n, bool is_long, char why[TEXT_SIZE],
+                            char hint[TEXT_SIZE]);
+void view_lun_problems(const struct view *v, struct json_object *list);
 
 /* view_problem_rules.c */
 struct rule_violation {

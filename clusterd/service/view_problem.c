@@ -432,6 +432,7 @@ struct json_object *view_problems(const struct view *v)
     view_report_network_problems(v, list);
     view_add_cluster_address_problem(v, list);
     view_volume_problems(v, list);
+    view_lun_problems(v, list);
     view_storage_problems(v, list);
     view_update_problem(v, list);
     view_stall_problems(v, list);

@@ -9,6 +9,7 @@
 #include "core/node/isolation.h"
 #include "core/node/start_test.h"
 #include "core/op/op.h"
+#include "core/volume/luns.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -402,7 +403,8 @@ static const struct volume *find_volume_not_covered_by_fencing(const struct stat
     for (unsigned i = 0; i < s->volumes && count_power_fences(s, node) == 0; i++) {
         const struct volume *v = s->volume[i];
 
-        if ((v->online & NODE_BIT(node)) != 0 && !volume_is_disk_fenced(s, v, node, true)) {
+        if ((v->online & NODE_BIT(node)) != 0 && !volume_has_luns(s, v) &&
+            !volume_is_disk_fenced(s, v, node, true)) {
             return v;
         }
     }

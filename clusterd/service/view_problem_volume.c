@@ -82,26 +82,33 @@ static void report_exclusive_mount_problem(const struct view *v, const struct vo
     }
 }
 
-/* Describes the effect of a node's lost access to a volume. Suggests manual fencing only if it is possible
- * and the other nodes would keep quorum. */
+/* Suggests manual fencing only if it is possible and the other nodes would keep quorum. */
+bool view_storage_loss_hint(const struct view *v, const struct node *n, bool is_long, char why[TEXT_SIZE],
+                            char hint[TEXT_SIZE])
+{
+    bool blocked = is_long && loss_fence_is_blocked(v->s, &v->world, n, why);
+    char unsafe[TEXT_SIZE];
+
+    text_format(hint, TEXT_SIZE, "restore the node's connection to the storage; %s %s",
+                blocked && node_can_be_safely_fenced(v->s, n, unsafe)
+                    ? "to power the host off, which also stops its other VMs: clusterctl node fence"
+                    : "to see what happens next: clusterctl explain node",
+                n->name);
+    return blocked;
+}
+
 static void describe_volume_access_loss(const struct view *v, const struct volume *vol, const struct node *n,
                                         char effect[TEXT_SIZE], char hint[TEXT_SIZE])
 {
     char why[TEXT_SIZE];
-    bool blocked = (vol->lost_long & NODE_BIT(n->id)) != 0 && loss_fence_is_blocked(v->s, &v->world, n, why);
 
-    if (blocked) {
+    if (view_storage_loss_hint(v, n, (vol->lost_long & NODE_BIT(n->id)) != 0, why, hint)) {
         text_format(effect, TEXT_SIZE,
                     "its VMs on that volume are stalled, and the node is not fenced automatically: %.300s",
                     why);
     } else {
         loss_describe_affected_vms(v->s, vol, n->id, effect);
     }
-    text_format(hint, TEXT_SIZE, "restore the node's connection to the storage; %s %s",
-                blocked && node_can_be_safely_fenced(v->s, n, why)
-                    ? "to power the host off, which also stops its other VMs: clusterctl node fence"
-                    : "to see what happens next: clusterctl explain node",
-                n->name);
 }
 
 /* Reports each node that has lost access to the volume (D8). */

@@ -27,6 +27,7 @@ static const struct probe_row {
     {&uplinks_probe, offsetof(struct shell, uplinks), AFTER_INVENTORY},
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
     {&route_tests_probe, offsetof(struct shell, route_tests), AFTER_INVENTORY},
+    {&lun_watch_probe, offsetof(struct shell, lun_watch), AFTER_INVENTORY},
     {&storage_watch_probe, offsetof(struct shell, storage_watch), AFTER_INVENTORY},
     {&key_paths_probe, offsetof(struct shell, key_paths), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
@@ -257,6 +258,7 @@ static void init_reporting_modules(struct shell *sh)
                                              .look_ms = sh->base.now + CERTIFICATES_FIRST_MS};
     sh->key_paths = (struct key_paths){.jobs = &sh->jobs};
     sh->route_tests = (struct route_tests){.proposals = &sh->proposals, .runs = &sh->runs};
+    sh->lun_watch = (struct lun_watch){.proposals = &sh->proposals, .runs = &sh->runs, .places = &sh->places};
     sh->storage_watch = (struct storage_watch){
         .proposals = &sh->proposals, .runs = &sh->runs, .due_ms = sh->base.now + STORAGE_FIRST_MS};
     sh->start_tests =

@@ -45,6 +45,7 @@
 #include "shell/base/progress.h"
 #include "shell/run/remote.h"
 #include "shell/cluster/self_stop.h"
+#include "shell/vm/lun_watch.h"
 #include "shell/host/start_tests.h"
 #include "shell/host/storage_watch.h"
 #include "shell/host/vlans.h"
@@ -99,6 +100,7 @@ struct shell {
     struct route_tests route_tests;
     struct storage_watch storage_watch;
     struct key_paths key_paths;
+    struct lun_watch lun_watch;
     struct vlans vlans;
     struct details details;
     struct lock_watch lock_watch;

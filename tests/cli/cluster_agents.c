@@ -344,6 +344,22 @@ static void say_needs_of_many(const struct agent *a, GString *out)
     }
 }
 
+/* The last letter of a LUN's path is the last digit of its WWN. */
+static void say_luns(const struct agent *a, GString *out)
+{
+    char vm[NAME_SIZE], path[PATH_SIZE];
+    int len;
+
+    for (const char *at = a->xml; sscanf(at, "%63s %255s%n", vm, path, &len) == 2; at += len) {
+        g_string_append_printf(out, "vm: %s\nlun: %s\n", vm, path);
+        if ((script.lacks & 1u << a->host->id) != 0) {
+            g_string_append(out, "unreachable: its multipath map has no active path\n");
+        } else {
+            g_string_append_printf(out, "reachable: 600%c\n", at[len - 1]);
+        }
+    }
+}
+
 /* The actions that succeed, whichever agent is called. */
 static const struct action {
     const char *name;
@@ -356,6 +372,7 @@ static const struct action {
     {"images", say_no_trouble, true},
     {"inventory", inventory, true},
     {"load", say_load, true},
+    {"luns", say_luns, true},
     {"processors", say_processors, true},
     {"storage", say_storage, true},
     {"vlans", say_vlans, true},
@@ -501,9 +518,9 @@ int begin_agent(void *self, const struct run_spec *spec)
     a->host = self;
     a->id = spec->id;
     a->fence = spec->fence;
-    a->xml = g_strdup(strcmp(spec->action, "vlans") == 0 ? spec->request
-                      : spec->xml != NULL                ? spec->xml
-                                                         : "");
+    a->xml = g_strdup(strcmp(spec->action, "vlans") == 0 || strcmp(spec->action, "luns") == 0 ? spec->request
+                      : spec->xml != NULL                                                     ? spec->xml
+                                                                                              : "");
     a->paths = g_strdup(spec->paths);
     (void)snprintf(a->name, sizeof a->name, "%s", spec->agent);
     (void)snprintf(a->action, sizeof a->action, "%s", spec->action);

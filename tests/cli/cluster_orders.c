@@ -23,7 +23,7 @@
  *   storage N WORDS  the output of `host storage` on host N from now on, as in `needs`; it checks immediately
  *   paths N WORDS  likewise the output of `host check-paths` and `host repair-paths`
  *   load N CPU READY [THROTTLED]  percent of a CPU for each VM on host N; all hosts report load
- *   lacks N     host N finds no new volume's storage; 0: all do
+ *   lacks N     host N finds no new volume's storage and no LUN; 0: all do
  *   late N      host N's volume agents do not finish; 0: they do again
  *   unknown REQUEST…   the daemon does not know this request
  *   upgrade N   host N boots with the present release      later MS   the wall clocks advance

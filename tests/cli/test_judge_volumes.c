@@ -210,6 +210,25 @@ static void test_validate_fails_if_some_hosts_cannot_reach_a_shared_block_device
     judged_fini(&j);
 }
 
+static void test_validate_warns_of_endless_queueing_only_if_a_volume_is_on_block_devices(void **state)
+{
+    static const char hosts[] = "{'node1': {'volumes': {'queueing_maps': ['3600a', '3600b']}}, "
+                                "'node2': {'volumes': {'queueing_maps': []}}}";
+    struct judged j;
+
+    (void)state;
+    judged_init(&j, hosts, "{'volumes': [{'name': 'san', 'type': 'device', 'state': 'online'}]}",
+                judge_volumes);
+    assert_non_null(strstr(judged_seen(&j, WARNING, "node1", "multipath"),
+                           "(no_path_retry queue) for '3600a' and 1 more"));
+    assert_int_equal(j.f.count[WARNING], 1);
+    judged_fini(&j);
+    judged_init(&j, hosts, "{'volumes': [{'name': 'rbd', 'type': 'network', 'state': 'online'}]}",
+                judge_volumes);
+    assert_int_equal(j.f.count[WARNING], 0);
+    judged_fini(&j);
+}
+
 /* C7: for example on OCFS2 with its default cluster stack. */
 static void test_validate_warns_if_locking_of_shared_block_devices_has_not_been_verified(void **state)
 {
@@ -294,6 +313,7 @@ int main(void)
         cmocka_unit_test(test_validate_does_not_require_a_single_host_volume_to_be_mounted_everywhere),
         cmocka_unit_test(test_validate_warns_of_images_that_other_users_can_read),
         cmocka_unit_test(test_validate_fails_if_some_hosts_cannot_reach_a_shared_block_device),
+        cmocka_unit_test(test_validate_warns_of_endless_queueing_only_if_a_volume_is_on_block_devices),
         cmocka_unit_test(test_validate_warns_if_locking_of_shared_block_devices_has_not_been_verified),
         cmocka_unit_test(test_validate_fails_if_hosts_mount_different_storage_at_the_same_path),
         cmocka_unit_test(test_every_storage_problem_is_reported_in_one_run),

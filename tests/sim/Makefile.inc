@@ -68,6 +68,7 @@ simulated_world = \
 	tests/sim/sim_keep.c \
 	tests/sim/sim_pending.c tests/sim/sim_pending.h \
 	tests/sim/sim_lease.c tests/sim/sim_lease.h tests/sim/sim_paths.c tests/sim/sim_san.c tests/sim/sim_known.c \
+	tests/sim/sim_luns.c \
 	tests/sim/sim_witness.c \
 	tests/sim/sim_alone.c \
 	tests/sim/sim_locks.c \

@@ -574,6 +574,7 @@ const struct action acts[ACTS] = {
     [ACT_HOST_STORAGE] = {"host", "storage", 5, 40, false, host_storage},
     [ACT_CHECK_PATHS] = {"host", "check-paths", 5, 40, false, paths_check},
     [ACT_REPAIR_PATHS] = {"host", "repair-paths", 5, 100, false, paths_repair},
+    [ACT_LUNS] = {"host", "luns", 5, 400, false, luns_check},
     [ACT_CHECK_LIBVIRTD] = {"host", "check-libvirtd", 5, 400, false, check_libvirtd},
     [ACT_RESTART_LIBVIRTD] = {"host", "restart-libvirtd", 5, 1000, false, check_libvirtd},
     [ACT_LOAD] = {"VirtualMachine", "load", 5, 40, false, load_counters},

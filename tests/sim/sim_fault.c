@@ -5,6 +5,7 @@
 #include "sim_load.h"
 #include "sim_room.h"
 #include "sim_zone.h"
+#include "sim_lease.h"
 
 #define SETTLE_US         (4 * SECOND)
 #define LONG_PARTITION_US (20 * SECOND)
@@ -709,6 +710,7 @@ void drive_init(void)
                     chance(350) ? 2 : 1);
         w->has_device = i % 8 == 3 && sim.vms % 2 == 0;
         w->begins_abroad = chance(80);
+        luns_add_disk(i);
     }
     stream_use(NULL);
 }

@@ -11,7 +11,7 @@
 
 unsigned image_volume(const char *path)
 {
-    if (path[0] != '/') {
+    if (path[0] != '/' || strncmp(path, "/dev/mapper/", 12) == 0) {
         return VOLUME_SERVED;
     }
     return strncmp(path, VOLUMES, strlen(VOLUMES)) == 0 ? (unsigned)strtoul(path + strlen(VOLUMES), NULL, 10)

@@ -17,6 +17,16 @@ bool host_is_timed(const struct host *h);
 bool host_is_answerable(const struct host *h);
 bool host_is_replaceable(const struct host *h);
 
+/* ---- sim_luns.c ---- */
+bool luns_are_played(void);
+void luns_setup(struct event *e);
+/* Gives a VM with one disk a block device as its second. */
+void luns_add_disk(int vm);
+/* Plays `host luns`. */
+void luns_check(struct agent *a);
+/* Whether the VM's QEMU on that host has a LUN that the fence device does not list. */
+bool luns_escape_fence(const struct vm_world *w, int host);
+
 /* ---- sim_san.c ---- */
 void san_setup(struct event *e);
 /* Advances the isolation of one host, with which these seeds begin. */

@@ -8,6 +8,7 @@
 #include "core/volume/lost_path.h"
 #include "core/fence/verify.h"
 #include "sim.h"
+#include "sim_lease.h"
 
 #define SEEN_US     (60 * SECOND)   /* a node notices by then that it cannot write either */
 #define FOR_GOOD_US (1000 * SECOND) /* the run is over by then */
@@ -74,6 +75,9 @@ void loss_fault(void)
                                               : between(15 * SECOND, 90 * SECOND));
     bool all = chance(200), hangs = chance(400);
 
+    if (luns_are_played() && chance(600)) {
+        volume = VOLUME_SERVED;
+    }
     for (int i = 0; i < sim.n; i++) {
         if (all || i == one) {
             lose(&sim.hosts[i], volume, until, hangs);
@@ -191,7 +195,7 @@ bool loss_hinders(struct agent *a)
     bool hangs = false, lost = w != NULL && w->q[a->host] != Q_NONE && vm_is_lost(w, a->host, &hangs);
 
     if (a->act >= ACT_MOUNT) {
-        lost = is_lost(&sim.hosts[a->host], a->volume);
+        lost = is_lost(&sim.hosts[a->host], a->volume) && !(a->volume == VOLUME_SERVED && luns_are_played());
     }
     if (a->act == ACT_RESUME && w != NULL && !a->stays_paused && w->q[a->host] == Q_PAUSED &&
         (lost || w->lockless == w->life[a->host])) {
@@ -298,7 +302,7 @@ static bool can_be_left(const struct state *st, const struct host *h, unsigned v
 
 bool loss_begins(const struct state *st)
 {
-    unsigned volume = (unsigned)draw((uint64_t)sim.volumes);
+    unsigned volume = luns_are_played() ? VOLUME_SERVED : (unsigned)draw((uint64_t)sim.volumes);
 
     for (int i = 0; i < sim.n && all_well(st); i++) {
         if (can_be_left(st, &sim.hosts[i], volume)) {
@@ -346,7 +350,7 @@ static bool can_write(const struct host *h, unsigned volume, uint64_t since)
 void loss_fences(const struct state *st, uint32_t node)
 {
     const struct node *before = state_node(st, sim.loss_fenced);
-    bool some = false;
+    bool some = false, lacks_lun = false;
 
     sim.stats.paths_fenced++;
     if (sim.loss_fenced != node && before != NULL &&
@@ -363,6 +367,7 @@ void loss_fences(const struct state *st, uint32_t node)
             fail("D8: %s is fenced for a lost volume, and %s is there, which needs no fence",
                  sim.hosts[node - 1].name, vm->name);
         }
+        lacks_lun = lacks_lun || vm->luns.loss.node == node;
     }
     for (int i = 0; i < sim.n; i++) {
         for (unsigned v = 0; v <= VOLUME_SERVED && i + 1 != (int)node; v++) {
@@ -371,7 +376,8 @@ void loss_fences(const struct state *st, uint32_t node)
             for (unsigned k = 0; k < st->volumes; k++) {
                 lost = strtoul(st->volume[k]->name + strlen("vol"), NULL, 10) == v ? st->volume[k] : lost;
             }
-            some = some || (lost != NULL && (lost->lost & NODE_BIT(node)) != 0 &&
+            some = some || (lost != NULL &&
+                            ((lost->lost & NODE_BIT(node)) != 0 || (lacks_lun && v == VOLUME_SERVED)) &&
                             can_write(&sim.hosts[i], v, sim.now > SEEN_US ? sim.now - SEEN_US : 0));
         }
     }

@@ -107,7 +107,7 @@ static void check_takeover(const struct host *h, int vm)
     if (w->lied || (w->q[h->id] == Q_NONE && !has_agent(h, vm))) {
         return;
     }
-    if (h->has_key) {
+    if (h->has_key || luns_escape_fence(w, h->id)) {
         fail("D7: %s is taken from %s, which can still write", w->name, h->name);
     } else if (w->q[h->id] != Q_NONE && check_could_stop(h, vm)) {
         fail("D7: %s is taken from %s, where it is still %s", w->name, h->name, q_name(w->q[h->id]));

@@ -179,7 +179,7 @@ void setup_vm(struct event *e, int i)
 void setup_next(void)
 {
     int step = (int)sim.step,
-        first_vm = 1 + sim.volumes + setup_fence_count(sim.n0) + sim.has_san + sim.alone;
+        first_vm = 1 + sim.volumes + setup_fence_count(sim.n0) + luns_are_played() + sim.has_san + sim.alone;
     struct host *h = operator_host();
     uint64_t rng = stream(STREAM_SETUP, (uint64_t)step);
     struct event e;
@@ -209,6 +209,8 @@ void setup_next(void)
         setup_alone(&e);
     } else if (sim.has_san && step == first_vm - 1 - sim.alone) {
         san_setup(&e);
+    } else if (luns_are_played() && step == first_vm - 2 - sim.alone) {
+        luns_setup(&e);
     } else if (step < first_vm) {
         setup_fence(&e, shell_state(h->sh), step - 1 - sim.volumes, sim.n0);
         setup_mistype_plug(&e, shell_state(h->sh), 50);

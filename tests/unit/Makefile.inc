@@ -234,6 +234,11 @@ tests_unit_test_shell_locks_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_locks_LDFLAGS = -Wl,--wrap=journal_witness_status
 tests_unit_test_shell_locks_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_shell_luns
+tests_unit_test_shell_luns_SOURCES = tests/unit/test_shell_luns.c tests/unit/shell_kit.c tests/unit/shell_kit.h
+tests_unit_test_shell_luns_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_luns_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_shell_keep
 tests_unit_test_shell_keep_SOURCES = tests/unit/test_shell_keep.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_keep_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -97,6 +97,7 @@ struct notice_baseline {
     uint32_t unproven; /* number of the site's replicas that failed their test boot */
     node_set lost;     /* nodes that have lost the volume */
     unsigned storage;  /* storage_health() */
+    unsigned luns;     /* enum lun_news */
     char subject[NAME_SIZE], node[NAME_SIZE];
     char text[TEXT_SIZE]; /* the entry's description from core_describe() */
 };

@@ -17,6 +17,7 @@
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 #include "core/shutdown/shutdown.h"
+#include "core/volume/luns.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -125,6 +126,7 @@ void notice_capture_baseline(const struct apply *a, struct notice_baseline *b)
     site = state_site(a->s, b->subject);
     b->unproven = site != NULL ? site->unproven : 0;
     b->storage = e->kind == EV_NODE_STORAGE ? storage_health(a->s) : 0;
+    b->luns = e->kind == EV_NODE_LUNS ? luns_describe_event(a->s, e, b->text, sizeof b->text) : 0;
     core_describe(a->s, e, b->text, sizeof b->text);
 }
 
@@ -510,7 +512,9 @@ static void fill_volume_notice(const struct apply *a, const struct notice_baseli
 {
     const struct volume *v = state_volume(a->s, b->subject);
 
-    if (v != NULL && v->lost != b->lost) {
+    if (b->luns != LUN_NEWS_NONE) {
+        set_notice(n, ALERT_VOLUME | ALERT_PROBLEM, b->luns == LUN_NEWS_REGAINED, "%s", b->text);
+    } else if (v != NULL && v->lost != b->lost) {
         fill_storage_loss_notice(a, b, v, n);
     } else if (v != NULL && b->broken != (v->error[0] != '\0')) {
         set_notice_node(a->s, n, a->e->node);

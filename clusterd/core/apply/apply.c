@@ -32,6 +32,7 @@
 #include "core/volume/lock_test.h"
 #include "core/shutdown/shutdown.h"
 #include "core/upgrade.h"
+#include "core/volume/luns.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -329,6 +330,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_NODE_STP] = REACH_NAMED,
     [EV_NODE_SLOW_DISK] = REACH_NAMED,
     [EV_NODE_START_TEST] = REACH_CLUSTER,
+    [EV_NODE_LUNS] = REACH_CLUSTER,
     [EV_CLUSTER_ADDRESS] = REACH_NAMED,
     [EV_BALANCE_RESULT] = REACH_NAMED,
     [EV_CMD_RULE_ADD] = REACH_CLUSTER,
@@ -432,6 +434,7 @@ static int dispatch(struct apply *a)
         [EV_NODE_UPLINKS] = apply_node_uplinks,
         [EV_NODE_STP] = apply_node_stp,
         [EV_NODE_START_TEST] = apply_node_start_test,
+        [EV_NODE_LUNS] = apply_node_luns,
         [EV_NODE_STORAGE] = apply_node_storage,
         [EV_NODE_AWAITED] = apply_outage_grace_start,
         [EV_NODE_SLOW_DISK] = apply_node_slow_disk,

@@ -65,7 +65,7 @@ void volume_forget(struct volume *v, uint32_t node)
 /* D7 */
 static void note_luns(struct apply *a, struct volume *v, uint32_t node)
 {
-    const char *luns = event_get(a->e, "luns");
+    const char *luns = volume_reported_luns(a->s, a->e);
 
     if (!LEGACY_BELOW(a->s, 6) && volume_luns_differ(v, node, luns)) {
         volume_record_luns(v, node, luns);

@@ -20,6 +20,7 @@
 
 #include "common/units.h"
 #include "core/shutdown/shutdown.h"
+#include "core/volume/luns.h"
 
 static void append_node_names(const struct state *s, const char *prefix, node_set set, char *out, size_t size)
 {
@@ -564,6 +565,8 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
         storage_describe_report(e, name, out, size);
     } else if (e->kind == EV_NODE_START_TEST) {
         start_test_describe_event(e, name, out, size);
+    } else if (e->kind == EV_NODE_LUNS) {
+        (void)luns_describe_event(s, e, out, size);
     } else if (e->kind == EV_NODE_STP) {
         char delayed[TEXT_SIZE];
 

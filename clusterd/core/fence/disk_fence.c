@@ -2,6 +2,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
 #include "core/op/op.h"
+#include "core/volume/luns.h"
 
 #include <string.h>
 
@@ -112,10 +113,10 @@ static const char *next_lun(const char **at, size_t *len)
     return *len > 0 ? lun : NULL;
 }
 
-bool fence_covers_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
-                         uint32_t node)
+static bool fence_covers_some_lun(const struct state *s, const struct fence_device *f, const char *names,
+                                  uint32_t node)
 {
-    const char *at = v->luns, *lun;
+    const char *at = names, *lun;
     size_t len;
 
     while ((lun = next_lun(&at, &len)) != NULL) {
@@ -126,17 +127,38 @@ bool fence_covers_volume(const struct state *s, const struct fence_device *f, co
     return false;
 }
 
+/* Returns the LUNs that the VM's disk is known to be on, or else those of its volume. `vm` may be NULL. */
+static const char *likely_luns_of_disk(const struct state *s, const struct vm *vm, const char *path)
+{
+    const struct vm_lun *lun = vm != NULL ? vm_lun(vm, path) : NULL;
+    const struct volume *v = vm_volume(s, path);
+
+    if (lun != NULL && lun->names != NULL) {
+        return lun->names;
+    }
+    return v != NULL ? v->luns : "";
+}
+
+static const struct vm *find_vm_with_lun(const struct state *s, const char *path)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (vm_lun(s->vm[i], path) != NULL) {
+            return s->vm[i];
+        }
+    }
+    return NULL;
+}
+
 bool fence_covers_disk(const struct state *s, const struct fence_device *f, const char *path)
 {
-    const struct volume *v = vm_volume(s, path);
+    const char *names = likely_luns_of_disk(s, find_vm_with_lun(s, path), path);
     size_t len = 0;
     const char *lun = fence_disk_name(path, strlen(path), &len);
 
     for (node_set left = fence_has_keys(s, f) ? f->nodes : 0; left != 0; left &= left - 1) {
         uint32_t node = node_set_first(left);
 
-        if (lun != NULL ? fence_covers_lun(s, f, node, lun, len)
-                        : v != NULL && fence_covers_volume(s, f, v, node)) {
+        if (lun != NULL ? fence_covers_lun(s, f, node, lun, len) : fence_covers_some_lun(s, f, names, node)) {
             return true;
         }
     }
@@ -159,15 +181,12 @@ static bool lun_is_fenced(const struct state *s, uint32_t node, const char *lun,
     return false;
 }
 
-bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node,
-                           bool only_check_if_possible)
+static bool all_luns_are_fenced(const struct state *s, const char *names, uint32_t node,
+                                bool only_check_if_possible)
 {
-    const char *at = v->luns, *lun;
+    const char *at = names, *lun;
     size_t len;
 
-    if (v->luns[0] == '\0' || (v->on_luns & NODE_BIT(node)) == 0) {
-        return false; /* the node has not reported this volume's LUNs; NFS has none */
-    }
     while ((lun = next_lun(&at, &len)) != NULL) {
         if (!lun_is_fenced(s, node, lun, len, only_check_if_possible)) {
             return false;
@@ -176,16 +195,40 @@ bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32
     return true;
 }
 
+bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node,
+                           bool only_check_if_possible)
+{
+    if (v->luns[0] == '\0' || (v->on_luns & NODE_BIT(node)) == 0) {
+        return false; /* the node has not reported this volume's LUNs; NFS has none */
+    }
+    return all_luns_are_fenced(s, v->luns, node, only_check_if_possible);
+}
+
+bool disk_is_fenced(const struct state *s, const struct vm *vm, const char *path, uint32_t node,
+                    bool only_check_if_possible)
+{
+    const struct volume *v = vm_volume(s, path);
+    const struct vm_lun *lun = vm_lun(vm, path);
+
+    if (!disk_is_lun(s, path)) {
+        return v != NULL && volume_is_disk_fenced(s, v, node, only_check_if_possible);
+    }
+    if (lun == NULL || lun->names == NULL || (lun->on.named & NODE_BIT(node)) == 0) {
+        return false; /* the path may lead to any disk on that node */
+    }
+    return all_luns_are_fenced(s, lun->names, node, only_check_if_possible);
+}
+
 bool disk_fence_would_cover_vms(const struct state *s, uint32_t node)
 {
     unsigned count;
     struct vm *const *vms = state_on(s, node, &count);
 
-    for (unsigned i = 0; i < s->volumes; i++) {
-        bool covered = volume_is_disk_fenced(s, s->volume[i], node, true);
+    for (unsigned i = 0; i < count; i++) {
+        for (unsigned k = 0; k < vms[i]->disks; k++) {
+            const char *path = vms[i]->disk[k];
 
-        for (unsigned k = 0; k < count && !covered; k++) {
-            if (vm_uses_volume(vms[k], s->volume[i])) {
+            if (vm_volume(s, path) != NULL && !disk_is_fenced(s, vms[i], path, node, true)) {
                 return false;
             }
         }
@@ -199,9 +242,7 @@ bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node
         return false; /* a storage migration spreads the files over more volumes */
     }
     for (unsigned i = 0; i < vm->disks; i++) {
-        const struct volume *v = vm_volume(s, vm->disk[i]);
-
-        if (v == NULL || !volume_is_disk_fenced(s, v, node, false)) {
+        if (!disk_is_fenced(s, vm, vm->disk[i], node, false)) {
             return false;
         }
     }
@@ -209,6 +250,13 @@ bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node
 }
 
 /* ---- the LUNs that nodes report for a volume ---- */
+
+const char *volume_reported_luns(const struct state *s, const struct event *e)
+{
+    const char *luns = event_get(e, "luns");
+
+    return luns != NULL && strlen(luns) < (s->level >= LUNS_LEVEL ? LUN_NAMES_SIZE : PATH_SIZE) ? luns : NULL;
+}
 
 bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns)
 {
@@ -223,7 +271,7 @@ bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns)
  * covered by disk fencing, because it might reach the same files through another host. */
 void volume_record_luns(struct volume *v, uint32_t node, const char *luns)
 {
-    bool some = luns != NULL && luns[0] != '\0' && strlen(luns) < sizeof v->luns;
+    bool some = luns != NULL && luns[0] != '\0';
 
     v->on_luns &= ~NODE_BIT(node);
     if (some && v->on_luns == 0) {
@@ -253,9 +301,7 @@ bool vm_uses_lun_covered_by_fence_device(const struct state *s, const struct vm 
                                          const struct fence_device *f, uint32_t node)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
-        const struct volume *v = vm_volume(s, vm->disk[i]);
-
-        if (v != NULL && fence_covers_volume(s, f, v, node)) {
+        if (fence_covers_some_lun(s, f, likely_luns_of_disk(s, vm, vm->disk[i]), node)) {
             return true;
         }
     }

@@ -6,8 +6,8 @@
  * therefore releases a VM only if all its files are on the blocked disks, and only after the node has had
  * time to stop its VMs itself (S2). All other claims stay until the node is powered off or returns.
  *
- * Each node reports which LUNs hold a volume (volume->luns). A volume whose LUNs are unknown, or cannot be
- * compared, does not count as blocked.
+ * Each node reports which LUNs hold a file system (volume->luns) or a VM's block device (volume/luns.h). A
+ * disk whose LUNs are unknown, or cannot be compared, does not count as blocked.
  *
  * SCSI persistent reservations allow writes only from hosts that have registered a key. A node therefore
  * registers its key after each boot (JOB_KEY), before it gets VMs that need the key. A fenced node must
@@ -43,20 +43,22 @@ bool node_is_disk_fenced(const struct state *s, uint32_t node);
  * returns instead whether the fence devices that use reservation keys would be able to block them. */
 bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node,
                            bool only_check_if_possible);
+/* The same for one disk of a VM. */
+bool disk_is_fenced(const struct state *s, const struct vm *vm, const char *path, uint32_t node,
+                    bool only_check_if_possible);
 /* Whether fencing has blocked the node's writes to all files of the VM, as D7 requires. */
 bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node);
-/* Whether disk fencing would block the node's writes to the volumes of all its VMs. */
+/* Whether disk fencing would block the node's writes to the disks of all its VMs. */
 bool disk_fence_would_cover_vms(const struct state *s, uint32_t node);
 
-/* Whether the device controls the node's access to at least one LUN of the volume. */
-bool fence_covers_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
-                         uint32_t node);
-/* Whether the device controls the node's access to a volume of the VM. */
+/* Whether the device controls the node's access to a disk of the VM. */
 bool vm_uses_lun_covered_by_fence_device(const struct state *s, const struct vm *vm,
                                          const struct fence_device *f, uint32_t node);
 /* Whether the fence device places SCSI reservations on the disk at `path`. The disk's LUN is taken from
- * the path if it names one, and otherwise from the disk's volume. */
+ * the path if it names one, and otherwise from the nodes' reports. */
 bool fence_covers_disk(const struct state *s, const struct fence_device *f, const char *path);
+/* Returns the LUNs in a report about a volume, or NULL if it has none or too many. */
+const char *volume_reported_luns(const struct state *s, const struct event *e);
 /* Records the LUNs that the node reports for the volume. NULL or "" means that it knows none. */
 void volume_record_luns(struct volume *v, uint32_t node, const char *luns);
 /* Whether volume_record_luns() would change anything. */

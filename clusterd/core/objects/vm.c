@@ -6,6 +6,7 @@
 #include "core/vm/processor.h"
 #include "core/vm/last_run.h"
 #include "core/vm/readiness.h"
+#include "core/volume/luns.h"
 
 /* ---- fields that are lists or nested structures ---- */
 
@@ -346,6 +347,30 @@ static void serialize_readiness(struct codec *c, void *object)
     serialize_bool(c, &r->alerted);
 }
 
+static void serialize_luns(struct codec *c, void *object)
+{
+    struct vm_luns *luns = &((struct vm *)object)->luns;
+    unsigned n = serialize_bounded_uint(c, luns->n, DISKS_MAX + 1);
+
+    if (c->r != NULL && n > 0) {
+        luns->lun = codec_alloc_array(c, n, sizeof *luns->lun);
+        luns->n = luns->lun != NULL ? n : 0;
+    }
+    for (unsigned i = 0; i < luns->n; i++) {
+        struct vm_lun *lun = &luns->lun[i];
+
+        C_STR(c, lun->disk);
+        serialize_optional_string(c, &lun->names, LUN_NAMES_SIZE);
+        serialize_u64(c, &lun->on.reachable);
+        serialize_u64(c, &lun->on.failed);
+        serialize_u64(c, &lun->on.absent);
+        serialize_u64(c, &lun->on.named);
+        serialize_u64(c, &lun->on.confirmed);
+        serialize_optional_string(c, &lun->error, TEXT_SIZE);
+        serialize_i64(c, &lun->failed_ms);
+    }
+}
+
 /* ---- the tables ---- */
 
 /* clang-format off */
@@ -502,6 +527,11 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, room.displaced_by), .level = 10, .use = IN_JSON, .name = "displaced_by"},
     {MEMBER(vm, room.awaited_host), .level = 11, .range = NODES_MAX + 1},
     {MEMBER(vm, unstored), .level = 11},
+    {.codec = serialize_luns, .level = LUNS_LEVEL},
+    {MEMBER(vm, luns.resized), .level = LUNS_LEVEL},
+    {MEMBER(vm, luns.loss.node), .level = LUNS_LEVEL, .range = NODES_MAX + 1},
+    {MEMBER(vm, luns.loss.index), .level = LUNS_LEVEL},
+    {MEMBER(vm, luns.loss.long_at), .level = LUNS_LEVEL},
     {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
 };

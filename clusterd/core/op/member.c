@@ -9,6 +9,7 @@
 #include "core/network/vlan.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
+#include "core/volume/luns.h"
 
 #include <string.h>
 
@@ -76,6 +77,7 @@ void member_purge_node(struct apply *a, struct node *n)
         /* A disk that only this node had is now on no node. */
         vm->disk_only_on = vm->disk_only_on == id ? 0 : vm->disk_only_on;
         vm_host_forget(vm, id);
+        luns_forget_node(vm, id);
         copy_node_down(vm, id);
     }
     networks_remove_node(a->s, id);

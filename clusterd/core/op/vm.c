@@ -6,6 +6,7 @@
 #include "core/volume/volume_identity.h"
 #include "core/vm/processor.h"
 #include "core/vm/template.h"
+#include "core/volume/luns.h"
 
 struct vm *require_vm(struct apply *a)
 {
@@ -181,6 +182,9 @@ int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
             !volume_unavailability_is_temporary(v, id, why)) {
             return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name, n->name, why);
         }
+    }
+    if (lun_excludes_node(vm, id, why)) {
+        return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name, n->name, why);
     }
     return check_has_disks(a, vm, id);
 }

@@ -13,6 +13,7 @@
 #include "core/vm/readiness.h"
 #include "core/rolling/drill.h"
 #include "core/volume/volume_identity.h"
+#include "core/volume/luns.h"
 
 #include <string.h>
 
@@ -212,6 +213,9 @@ static bool volumes_fit(const struct decide *d, const struct vm *vm, uint32_t no
             return false;
         }
     }
+    if (lun_excludes_node(vm, node, why)) {
+        return false;
+    }
     if ((vm_hosts_silent(d->s, vm) & NODE_BIT(node)) != 0) {
         *soon = true;
         text_format(why, TEXT_SIZE,
@@ -329,7 +333,7 @@ static node_set with_its_disks(const struct decide *d, const struct vm *vm)
 {
     const struct state *s = d->s;
     const struct volume *saved = volume_saved_on(s, vm);
-    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) &
+    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) & ~vm_nodes_with_failed_lun(vm) &
                    ~(d->has_keys ? vm_nodes_lacking_fence_key(s, vm) : 0) &
                    (saved != NULL ? online_for(d, vm, saved) : ~(node_set)0);
 
@@ -348,7 +352,7 @@ uint32_t place_awaits(const struct decide *d, const struct vm *vm)
     for (unsigned i = 0; i < vm->disks && silent != 0; i++) {
         const struct volume *v = vm_volume(d->s, vm->disk[i]);
 
-        silent &= v != NULL ? v->online : 0;
+        silent &= v != NULL ? v->online & ~vm_nodes_with_failed_lun(vm) : 0;
     }
     return silent != 0 ? (uint32_t)__builtin_ctzll(silent) + 1 : 0;
 }

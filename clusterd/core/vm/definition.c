@@ -18,6 +18,7 @@
 #include "core/vm/template.h"
 #include "core/vm/last_run.h"
 #include "core/vm/pending_definition.h"
+#include "core/volume/luns.h"
 
 /* ---- reading a definition from an event ---- */
 
@@ -276,6 +277,7 @@ void definitions_settle(struct apply *a)
         last_run_settle(a->s, vm);
         apply_pending_definition_if_stopped(a->s, vm);
         copy_release_targets(a->s, vm);
+        luns_settle(a, vm);
     }
     last_run_check_released_disks(a->s);
     if (!LEGACY_BELOW(a->s, 7) && n > 0) {

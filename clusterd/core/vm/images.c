@@ -5,6 +5,7 @@
 
 #include "core/apply/result.h"
 #include "core/op/op.h"
+#include "core/volume/luns.h"
 
 /* ---- the record of the image files that a VM last ran on ---- */
 
@@ -255,7 +256,7 @@ node_set vm_nodes_with_volumes_online(const struct state *s, const struct vm *vm
     for (unsigned i = 0; i < vm->claims; i++) { /* placeholders would be mistaken for lost images (D13) */
         nodes &= vm->claim[i].placeholders != PLACEHOLDERS_NONE ? ~NODE_BIT(vm->claim[i].node) : nodes;
     }
-    return nodes;
+    return nodes & ~vm_nodes_with_failed_lun(vm);
 }
 
 /* ---- disks of other VMs ---- */

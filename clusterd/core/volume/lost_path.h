@@ -1,5 +1,5 @@
 /*
- * lost_path.h - handles a node that loses access to a volume which other nodes can still reach (D8).
+ * lost_path.h - handles a node that loses access to a volume or LUN which other nodes can still reach (D8).
  *
  * The node's VMs stall: QEMU pauses them on an I/O error, or hangs in the kernel. Depending on
  * storage_loss, they wait and resume automatically when access returns, or they leave the node. They leave
@@ -12,12 +12,24 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
+/* A volume, or a single LUN (luns.h), that a VM's node has lost. */
+struct lost_storage {
+    const char *kind, *name; /* for messages */
+    uint64_t since;          /* the entry that recorded the loss */
+    bool is_long;            /* it has lasted for storage_loss_ms */
+    node_set others;         /* the other nodes that still have access */
+};
+
 /* ---- lost_path_apply.c ---- */
 
 /* These record that the node has lost access to the volume, has regained it, or is down. */
 void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node);
 void volume_mark_regained(struct apply *a, struct volume *v, uint32_t node);
 void loss_clear_for_down_node(struct state *s, uint32_t node);
+/* Records that the claim's node has lost storage of the VM. */
+void loss_mark_claim(struct claim *c);
+/* Lets the VM retry immediately, and resets its failure counts. */
+void loss_cancel_retry_delay(struct apply *a, struct vm *vm);
 /* Records that the storage is reachable again but the node's mount is stale. The volume cannot be mounted
  * again while VMs have files open on the stale mount. */
 void volume_mark_stale_mount(struct apply *a, struct volume *v, uint32_t node);
@@ -26,7 +38,10 @@ void volume_mark_stale_mount(struct apply *a, struct volume *v, uint32_t node);
 void loss_record_failed_resume(struct apply *a, struct vm *vm, uint32_t node);
 /* Whether I/O on the VM's open files fails although the storage works, as after an expired NFS lease. */
 bool vm_has_stale_files(const struct vm *vm);
-/* Returns the first of the VM's volumes that the node has lost, or NULL. */
+/* Finds the first of the VM's volumes that the node has lost, or else the first such LUN. */
+bool vm_find_lost_storage(const struct state *s, const struct vm *vm, uint32_t node,
+                          struct lost_storage *out);
+/* Returns the first of the VM's volumes on which the node has lost some disk of the VM, or NULL. */
 const struct volume *vm_find_volume_lost_on_node(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns `obs`, but turns OBS_ABSENT into OBS_UNKNOWN if the node has lost a volume of the VM. The VM's
  * writes may still be in the node's kernel (C4). */
@@ -49,10 +64,12 @@ bool loss_allows_node_drain_or_fence(const struct state *s, const struct node *n
                                      char why[TEXT_SIZE]);
 void loss_for_each_deadline(const struct state *s, const struct volume *v,
                             void (*cb)(void *ctx, const struct deadline *d), void *ctx);
+void loss_list_lun_deadline(const struct state *s, const struct vm *vm,
+                            void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_mark_storage_loss_long(struct apply *a);
-/* loss_count_failed_fences() counts the failed attempts to fence the node for this loss.
+/* loss_count_failed_fences() counts the failed attempts to fence the node since that entry.
  * loss_delay_next_fence() starts the delay before the next attempt, which grows each time (L2). */
-unsigned loss_count_failed_fences(const struct state *s, const struct volume *v, uint32_t node);
+unsigned loss_count_failed_fences(const struct state *s, uint64_t since, uint32_t node);
 void loss_delay_next_fence(struct state *s, uint32_t node);
 /* Describes the VMs that are stalled because the node has lost the volume, and what will happen to them. */
 void loss_describe_affected_vms(const struct state *s, const struct volume *v, uint32_t node,

@@ -8,6 +8,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/vm/resume.h"
+#include "core/volume/luns.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,6 +18,12 @@
 #define RETRY_MAX_MS  600000 /* longest delay between two fence attempts for one loss */
 
 /* ---- losing and regaining access ---- */
+
+void loss_mark_claim(struct claim *c)
+{
+    c->unflushed = true;
+    c->stale_resumes = 0;
+}
 
 void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node)
 {
@@ -38,8 +45,7 @@ void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node)
         struct claim *c = vm_claim(a->s->vm[i], node);
 
         if (c != NULL && vm_uses_volume(a->s->vm[i], v)) {
-            c->unflushed = true;
-            c->stale_resumes = 0;
+            loss_mark_claim(c);
         }
     }
 }
@@ -54,6 +60,15 @@ static void clear_loss(struct volume *v, uint32_t node)
     v->written = v->lost != 0 ? v->written : 0;
 }
 
+void loss_cancel_retry_delay(struct apply *a, struct vm *vm)
+{
+    vm->wait = false;
+    vm->tries = vm->conflicts = 0;
+    resume_reset_failure_counts(vm);
+    vm->changed = a->index;
+    state_touch(a->s, vm);
+}
+
 /* Lets the node's VMs that use the volume retry immediately, and resets their failure counts. Without
  * `for_all_vms`, VMs with storage_loss=wait are left out. */
 static void cancel_retry_delays(struct apply *a, const struct volume *v, uint32_t node, bool for_all_vms)
@@ -63,11 +78,7 @@ static void cancel_retry_delays(struct apply *a, const struct volume *v, uint32_
 
         if (vm_claim(vm, node) != NULL && vm_uses_volume(vm, v) &&
             (for_all_vms || vm_storage_loss_policy(a->s, vm) != LOSS_WAIT)) {
-            vm->wait = false;
-            vm->tries = vm->conflicts = 0;
-            resume_reset_failure_counts(vm);
-            vm->changed = a->index;
-            state_touch(a->s, vm);
+            loss_cancel_retry_delay(a, vm);
         }
     }
 }
@@ -111,9 +122,12 @@ void loss_clear_for_down_node(struct state *s, uint32_t node)
     for (unsigned i = 0; i < s->volumes; i++) {
         clear_loss(s->volume[i], node);
     }
+    for (unsigned i = 0; i < s->vms; i++) {
+        luns_forget_node(s->vm[i], node);
+    }
 }
 
-unsigned loss_count_failed_fences(const struct state *s, const struct volume *v, uint32_t node)
+unsigned loss_count_failed_fences(const struct state *s, uint64_t since, uint32_t node)
 {
     unsigned n = 0;
 
@@ -121,7 +135,7 @@ unsigned loss_count_failed_fences(const struct state *s, const struct volume *v,
         const struct op *o = &s->op[i];
 
         n += o->kind == OP_FENCE && o->state == OPS_FAILED && o->node == node && (o->flags & EVF_LOSS) != 0 &&
-             o->id >= v->lost_at[node];
+             o->id >= since;
     }
     return n;
 }
@@ -131,14 +145,20 @@ void loss_delay_next_fence(struct state *s, uint32_t node)
     for (unsigned i = 0; i < s->volumes; i++) {
         s->volume[i]->lost_long &= ~NODE_BIT(node);
     }
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->luns.loss.node == node) {
+            s->vm[i]->luns.loss.long_at = 0;
+            state_touch(s, s->vm[i]);
+        }
+    }
 }
 
 /* Returns the delay before VMs are moved: storage_loss_ms, doubled after each failed fence. */
-static uint32_t loss_timeout_ms(const struct state *s, const struct volume *v, uint32_t node)
+static uint32_t loss_timeout_ms(const struct state *s, uint64_t since, uint32_t node)
 {
     uint64_t ms = s->opt.storage_loss_ms;
 
-    for (unsigned n = loss_count_failed_fences(s, v, node); n > 0 && ms < RETRY_MAX_MS; n--) {
+    for (unsigned n = loss_count_failed_fences(s, since, node); n > 0 && ms < RETRY_MAX_MS; n--) {
         ms = 2 * ms < RETRY_MAX_MS ? 2 * ms : RETRY_MAX_MS;
     }
     return (uint32_t)ms;
@@ -150,8 +170,25 @@ void loss_for_each_deadline(const struct state *s, const struct volume *v,
     for (node_set left = v->lost & ~v->lost_long; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
-        cb(ctx,
-           &(struct deadline){DL_LOSS, name_hash(v->name) ^ id, v->lost_at[id], loss_timeout_ms(s, v, id)});
+        cb(ctx, &(struct deadline){DL_LOSS, name_hash(v->name) ^ id, v->lost_at[id],
+                                   loss_timeout_ms(s, v->lost_at[id], id)});
+    }
+}
+
+/* Inverted, because a volume may have the VM's name. */
+static uint64_t lun_deadline_id(const struct vm *vm)
+{
+    return ~name_hash(vm->name) ^ vm->luns.loss.node;
+}
+
+void loss_list_lun_deadline(const struct state *s, const struct vm *vm,
+                            void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+{
+    const struct lun_loss *loss = &vm->luns.loss;
+
+    if (loss->node != 0 && loss->long_at == 0) {
+        cb(ctx, &(struct deadline){DL_LOSS, lun_deadline_id(vm), loss->index,
+                                   loss_timeout_ms(s, loss->index, loss->node)});
     }
 }
 
@@ -171,8 +208,30 @@ static void forget_failed_migrations(struct apply *a, uint32_t node)
     }
 }
 
+static bool mark_lun_loss_long(struct apply *a)
+{
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        struct vm *vm = a->s->vm[i];
+        struct lun_loss *loss = &vm->luns.loss;
+
+        if (loss->node != 0 && loss->long_at == 0 && loss->index == a->e->index &&
+            lun_deadline_id(vm) == a->e->id) {
+            loss->long_at = a->index;
+            if (vm_storage_loss_policy(a->s, vm) != LOSS_WAIT) {
+                loss_cancel_retry_delay(a, vm);
+            }
+            forget_failed_migrations(a, loss->node);
+            return true;
+        }
+    }
+    return false;
+}
+
 int deadline_mark_storage_loss_long(struct apply *a)
 {
+    if (mark_lun_loss_long(a)) {
+        return 0;
+    }
     for (unsigned i = 0; i < a->s->volumes; i++) {
         struct volume *v = a->s->volume[i];
 
@@ -232,7 +291,7 @@ bool vm_has_stale_files(const struct vm *vm)
 
 /* ---- consequences for a VM ---- */
 
-const struct volume *vm_find_volume_lost_on_node(const struct state *s, const struct vm *vm, uint32_t node)
+static const struct volume *find_lost_volume(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         if ((s->volume[i]->lost & NODE_BIT(node)) != 0 && vm_uses_volume(vm, s->volume[i])) {
@@ -240,6 +299,30 @@ const struct volume *vm_find_volume_lost_on_node(const struct state *s, const st
         }
     }
     return NULL;
+}
+
+bool vm_find_lost_storage(const struct state *s, const struct vm *vm, uint32_t node, struct lost_storage *out)
+{
+    const struct volume *v = find_lost_volume(s, vm, node);
+    const struct vm_lun *lun = vm_failed_lun(vm, node);
+    const struct lun_loss *loss = &vm->luns.loss;
+
+    if (v != NULL) {
+        *out = (struct lost_storage){"volume", v->name, v->lost_at[node],
+                                     (v->lost_long & NODE_BIT(node)) != 0, v->online & ~NODE_BIT(node)};
+    } else if (lun != NULL) {
+        *out = (struct lost_storage){"LUN", lun->disk, loss->index, loss->node == node && loss->long_at != 0,
+                                     lun->on.reachable};
+    }
+    return v != NULL || lun != NULL;
+}
+
+const struct volume *vm_find_volume_lost_on_node(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    const struct volume *v = find_lost_volume(s, vm, node);
+    const struct vm_lun *lun = vm_failed_lun(vm, node);
+
+    return v == NULL && lun != NULL ? vm_volume(s, lun->disk) : v;
 }
 
 enum obs_state loss_adjust_observation(const struct state *s, const struct vm *vm, uint32_t node,
@@ -255,10 +338,9 @@ enum storage_loss vm_storage_loss_policy(const struct state *s, const struct vm 
                                                                        : vm->set.storage_loss - 1);
 }
 
-/* Whether another online node has written to the volume since storage_loss_ms expired. */
-static bool other_node_can_write(const struct state *s, const struct volume *v, uint32_t node)
+static bool includes_online_node(const struct state *s, node_set nodes)
 {
-    for (node_set left = v->written & v->online & ~NODE_BIT(node); left != 0; left &= left - 1) {
+    for (node_set left = nodes; left != 0; left &= left - 1) {
         if (s->node[__builtin_ctzll(left) + 1].state == NODE_ONLINE) {
             return true;
         }
@@ -266,12 +348,32 @@ static bool other_node_can_write(const struct state *s, const struct volume *v, 
     return false;
 }
 
+/* Whether another online node has written to the volume since storage_loss_ms expired. */
+static bool other_node_can_write(const struct state *s, const struct volume *v, uint32_t node)
+{
+    return includes_online_node(s, v->written & v->online & ~NODE_BIT(node));
+}
+
+/* Whether another online node has read all of the VM's LUNs since storage_loss_ms expired for this node. */
+static bool other_node_reaches_luns(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    node_set nodes = vm->luns.loss.node == node ? ~(node_set)0 : 0;
+
+    for (unsigned i = 0; i < vm->luns.n; i++) {
+        nodes &= vm->luns.lun[i].on.confirmed;
+    }
+    return includes_online_node(s, nodes);
+}
+
 bool vm_should_migrate_after_loss(const struct state *s, const struct vm *vm, uint32_t node)
 {
-    bool leaves = false;
+    bool leaves = vm_failed_lun(vm, node) != NULL;
 
     if (vm_holds_last_copy_of_image(s, vm, NULL)) {
         return false; /* only its QEMU has a deleted image's data, so it must not move or be fenced (D11) */
+    }
+    if (leaves && !other_node_reaches_luns(s, vm, node)) {
+        return false;
     }
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];

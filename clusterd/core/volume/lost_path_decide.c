@@ -8,6 +8,7 @@
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/site/site.h"
+#include "core/volume/luns.h"
 
 #include <string.h>
 
@@ -24,14 +25,17 @@
 static unsigned count_failed_migrations(const struct state *s, const struct vm *vm, uint32_t node,
                                         node_set *failed_targets)
 {
-    const struct volume *v = vm_find_volume_lost_on_node(s, vm, node);
+    struct lost_storage lost;
     unsigned tries = 0;
 
     *failed_targets = 0;
-    for (unsigned i = 0; i < s->ops && v != NULL; i++) {
+    if (!vm_find_lost_storage(s, vm, node, &lost)) {
+        return 0;
+    }
+    for (unsigned i = 0; i < s->ops; i++) {
         const struct op *o = &s->op[i];
 
-        if (o->kind == OP_LIVE && o->from == node && o->id > v->lost_at[node] && o->tries > 0 &&
+        if (o->kind == OP_LIVE && o->from == node && o->id > lost.since && o->tries > 0 &&
             (o->flags & EVF_LOSS) != 0 && strcmp(o->subject, vm->name) == 0) {
             *failed_targets |= o->tried;
             tries++;
@@ -57,30 +61,31 @@ static bool live_migration_is_worth_trying(const struct state *s, const struct v
     return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
 }
 
-static void explain_storage_wait(struct decide *d, const struct volume *v, uint32_t node)
+static void explain_storage_wait(struct decide *d, const struct lost_storage *lost, uint32_t node)
 {
     const char *name = decide_node_name(d, node);
 
-    if ((v->lost_long & NODE_BIT(node)) == 0 && loss_count_failed_fences(d->s, v, node) != 0) {
+    if (!lost->is_long && loss_count_failed_fences(d->s, lost->since, node) != 0) {
         decide_note(d,
-                    "node '%s' has lost access to volume '%s', and fencing the node failed; will retry "
+                    "node '%s' has lost access to %s '%s', and fencing the node failed; will retry "
                     "automatically (D8)",
-                    name, v->name);
-    } else if ((v->lost_long & NODE_BIT(node)) == 0) {
+                    name, lost->kind, lost->name);
+    } else if (!lost->is_long) {
         decide_note(d,
-                    "node '%s' has lost access to volume '%s'; if this lasts for %s, the VM will be moved to "
+                    "node '%s' has lost access to %s '%s'; if this lasts for %s, the VM will be moved to "
                     "another node (storage_loss_ms, D8)",
-                    name, v->name, duration_text(d->s->opt.storage_loss_ms).text);
+                    name, lost->kind, lost->name, duration_text(d->s->opt.storage_loss_ms).text);
     } else {
         decide_note(d,
-                    "node '%s' has lost access to volume '%s'; the VM is not moved because no other node is "
+                    "node '%s' has lost access to %s '%s'; the VM is not moved because no other node is "
                     "known to have write access (D8)",
-                    name, v->name);
+                    name, lost->kind, lost->name);
     }
 }
 
-static void start_live_migration_after_loss(struct decide *d, const struct vm *vm, const struct volume *v,
-                                            uint32_t from, node_set failed_targets)
+static void start_live_migration_after_loss(struct decide *d, const struct vm *vm,
+                                            const struct lost_storage *lost, uint32_t from,
+                                            node_set failed_targets)
 {
     struct place p = {.avoid = NODE_BIT(from), .tried = failed_targets, .need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE];
@@ -93,14 +98,14 @@ static void start_live_migration_after_loss(struct decide *d, const struct vm *v
         to = place_choose(d, vm, &p, &soon, why);
     }
     if (to == 0) {
-        decide_note(d, "node '%s' has lost access to volume '%s', and the VM cannot be moved: %.200s (D8)",
-                    decide_node_name(d, from), v->name, why);
+        decide_note(d, "node '%s' has lost access to %s '%s', and the VM cannot be moved: %.200s (D8)",
+                    decide_node_name(d, from), lost->kind, lost->name, why);
         return;
     }
     place_take(d, vm, to);
     text_format(text, sizeof text,
-                "node '%s' has lost access to volume '%s', which other nodes can still write to; %.200s (D8)",
-                decide_node_name(d, from), v->name, why);
+                "node '%s' has lost access to %s '%s', which other nodes can still write to; %.200s (D8)",
+                decide_node_name(d, from), lost->kind, lost->name, why);
     e = decide_emit_begin(d, vm, OP_LIVE, 0, from, to, text);
     if (e != NULL) {
         e->flags = EVF_LOSS;
@@ -111,7 +116,7 @@ static const struct vm *vm_requiring_evacuation(struct decide *d, const struct n
 
 /* Whether the VM can only wait on its node. It is then resumed periodically, because the mount might work
  * after all. Other VMs are not, because their QEMU could hang in the kernel and then no longer migrate. */
-static bool vm_can_only_wait(const struct state *s, const struct vm *vm, const struct volume *v,
+static bool vm_can_only_wait(const struct state *s, const struct vm *vm, const struct lost_storage *lost,
                              uint32_t node)
 {
     enum storage_loss policy = vm_storage_loss_policy(s, vm);
@@ -120,29 +125,30 @@ static bool vm_can_only_wait(const struct state *s, const struct vm *vm, const s
     if (policy != LOSS_MIGRATE) {
         return policy == LOSS_WAIT;
     }
-    return (v->online & ~NODE_BIT(node)) == 0 || !live_migration_is_worth_trying(s, vm, node, &tried);
+    return lost->others == 0 || !live_migration_is_worth_trying(s, vm, node, &tried);
 }
 
 bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
 {
     uint32_t node = vm->claims == 1 ? vm->claim[0].node : 0;
-    const struct volume *v = node != 0 ? vm_find_volume_lost_on_node(d->s, vm, node) : NULL;
+    struct lost_storage lost;
     node_set tried;
 
-    if (v == NULL || vm->wanted != WANT_RUNNING || vm->suspended) {
+    if (node == 0 || !vm_find_lost_storage(d->s, vm, node, &lost) || vm->wanted != WANT_RUNNING ||
+        vm->suspended) {
         return false;
     }
-    if (vm_can_only_wait(d->s, vm, v, node)) {
+    if (vm_can_only_wait(d->s, vm, &lost, node)) {
         decide_note(d,
-                    "node '%s' has lost access to volume '%s'; %s, the VM resumes automatically when access "
+                    "node '%s' has lost access to %s '%s'; %s, the VM resumes automatically when access "
                     "returns (D8)",
-                    decide_node_name(d, node), v->name,
+                    decide_node_name(d, node), lost.kind, lost.name,
                     vm_storage_loss_policy(d->s, vm) == LOSS_WAIT ? "with storage_loss=wait"
                                                                   : "because it cannot be live-migrated");
         return vm->wait;
     }
     if (!vm_should_migrate_after_loss(d->s, vm, node)) {
-        explain_storage_wait(d, v, node);
+        explain_storage_wait(d, &lost, node);
         return true;
     }
     if (decide_paused(d)) {
@@ -153,7 +159,7 @@ bool decide_vm_after_storage_loss(struct decide *d, const struct vm *vm)
     } else if (vm->wait) {
         decide_note(d, "%s; will retry automatically", vm->error);
     } else {
-        start_live_migration_after_loss(d, vm, v, node, tried);
+        start_live_migration_after_loss(d, vm, &lost, node, tried);
     }
     return true;
 }
@@ -235,6 +241,14 @@ bool decide_vm_with_stale_files(struct decide *d, const struct vm *vm)
 
 static bool node_has_prolonged_volume_loss(const struct state *s, uint32_t node)
 {
+    unsigned count;
+    struct vm *const *vms = state_on(s, node, &count);
+
+    for (unsigned i = 0; i < count; i++) {
+        if (vms[i]->luns.loss.node == node && vms[i]->luns.loss.long_at != 0) {
+            return true;
+        }
+    }
     for (unsigned i = 0; i < s->volumes; i++) {
         if ((s->volume[i]->lost_long & NODE_BIT(node)) != 0) {
             return true;
@@ -246,9 +260,10 @@ static bool node_has_prolonged_volume_loss(const struct state *s, uint32_t node)
 /* Returns the first VM that can leave the node only through fencing, or NULL. */
 static const struct vm *first_vm_needing_node_fence(const struct state *s, uint32_t node)
 {
+    const bool has_loss = node_has_prolonged_volume_loss(s, node);
     node_set tried;
 
-    for (unsigned i = 0; i < s->vms && node_has_prolonged_volume_loss(s, node); i++) {
+    for (unsigned i = 0; i < s->vms && has_loss; i++) {
         const struct vm *vm = s->vm[i];
         const struct job *j = state_job(s, vm->job);
 
@@ -288,13 +303,16 @@ bool quorum_holds_without_node(const struct decide *d, uint32_t node, char why[T
 static bool operator_cancelled_loss_drain(const struct state *s, const struct vm *vm, uint32_t node,
                                           char why[TEXT_SIZE])
 {
-    const struct volume *v = vm_find_volume_lost_on_node(s, vm, node);
+    struct lost_storage lost;
 
-    for (unsigned i = 0; i < s->ops && v != NULL; i++) {
+    if (!vm_find_lost_storage(s, vm, node, &lost)) {
+        return false;
+    }
+    for (unsigned i = 0; i < s->ops; i++) {
         const struct op *o = &s->op[i];
 
         if (o->kind == OP_DRAIN && o->cancel && o->node == node && (o->flags & EVF_LOSS) != 0 &&
-            o->id >= v->lost_at[node]) {
+            o->id >= lost.since) {
             text_format(why, TEXT_SIZE,
                         "an operator cancelled the automatic fencing (to fence it manually: clusterctl node "
                         "fence %s)",

@@ -393,7 +393,7 @@ static bool has_changes_to_report(const struct volumes *vs, const struct volume 
 {
     uint64_t size = event_get_u64(e, "size_bytes", v->size_bytes);
 
-    if (volume_luns_differ(v, vs->base->cfg.self, event_get(e, "luns"))) {
+    if (volume_luns_differ(v, vs->base->cfg.self, volume_reported_luns(vs->local->st, e))) {
         return true;
     }
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
