@@ -107,6 +107,9 @@ static void append_domain_keys(struct json_object *list)
         {{.key = "machine",
           .help = "'cluster' selects the newest version of the machine type that all nodes have"},
          ARG_TEXT},
+        {{.key = "per_host_files",
+          .help = "read-only files that may differ between hosts, separated by commas"},
+         ARG_TEXT},
     };
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {

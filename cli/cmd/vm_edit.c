@@ -200,7 +200,7 @@ static int report_edit_result(struct cli *c, struct json_object *vm_before, stru
 /* Whether this KEY or KEY=VALUE is stored in the domain XML, instead of the cluster's settings. */
 static bool is_definition_setting(const char *text)
 {
-    static const char *const keys[] = {"memory", "cpus", "machine"};
+    static const char *const keys[] = {"memory", "cpus", "machine", "per_host_files"};
     size_t length = strcspn(text, "=");
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {

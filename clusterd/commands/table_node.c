@@ -41,7 +41,7 @@ const struct command node_commands[] = {
              {.option = "until", .value = "TIME", .type = ARG_TEXT,
               .help = "resume the node at this time, such as 04:00, even if the drain has not finished"},
              {.option = "ignore-uplink", .key = "ignore_uplink",
-              .help = "also move VMs to a node where their network has no uplink"},
+              .help = "also move VMs to a node where their network has no uplink, or where they would be degraded"},
              {.option = "dry-run", .help = "only show where each VM would go"},
              /* request members that clusterctl derives from --live, --quick, --until and --until-boot: */
              {.key = "until_ms", .type = ARG_NUMBER},

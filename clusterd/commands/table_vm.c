@@ -275,7 +275,8 @@ const struct command vm_commands[] = {
                 "values.\n\n"
                 "Besides the keys below, memory=4G (or 4096M, or a number of MiB) and cpus=4 are accepted. "
                 "So is machine=cluster, which selects the newest version of the VM's machine type that all "
-                "nodes have. They change the domain XML, like `clusterctl vm edit`.\n\n"
+                "nodes have. per_host_files=PATH,… lists the read-only files that may differ between hosts. "
+                "These keys change the domain XML, like `clusterctl vm edit`.\n\n"
                 "Taking more than half of a running VM's memory needs --yes. Without it, the change stays "
                 "pending until you stop and start the VM; automatic restarts do not apply it.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .key = "vm", .needed = IN_REQUEST},
@@ -447,7 +448,7 @@ const struct command vm_commands[] = {
               .help = "write only the changes into the files that --keep has left on the target volume; they are "
                       "lost even if the migration fails"},
              {.option = "ignore-uplink", .key = "ignore_uplink",
-              .help = "also move VMs to a node where their network has no uplink"},
+              .help = "also move VMs to a node where their network has no uplink, or where they would be degraded"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit", .level = ACCESS_OPERATE,
               .help = "bandwidth limit for copying memory or disks, such as 100M (100 MiB/s), 1G or "
                       "800Mbit/s"},

@@ -57,8 +57,8 @@ static int check_not_managed_pci(const struct domain_device *dev, struct err *er
     return RC_REFUSED;
 }
 
-/* Unsupported devices: their address means a different device on each host, or their contents would be
- * lost. */
+/* Unsupported devices: their address means a different device on each host, their contents would be lost,
+ * or they need a session on the host. */
 static const struct {
     const char *device, *attribute, *value; /* for example <hostdev type='scsi'> */
     const char *msg, *hint;
@@ -75,6 +75,13 @@ static const struct {
      "virtio-pmem devices are not supported: guest writes are cached in host memory and would be lost if the "
      "host fails",
      "use a disk on a volume instead"},
+    {"graphics", "type", "sdl",
+     "SDL displays are not supported: they need a desktop session on the host, which a failover cannot "
+     "provide",
+     "use <graphics type='vnc'> instead"},
+    {"audio", "type", "jack",
+     "JACK audio is not supported: the cluster cannot check that another host runs the JACK server",
+     "use <audio type='spice'> or <audio type='none'> instead"},
 };
 
 static int check_device_supported(const xmlNode *n, struct err *err)

@@ -7,6 +7,7 @@
 
 #include "common/rc.h"
 #include "domain/blockers.h"
+#include "domain/per_host.h"
 #include "domain/qemu_disks.h"
 #include "domain/spec.h"
 #include "domain/warn.h"
@@ -114,6 +115,20 @@ static void add_disk_needs(struct needs_collector *t)
             need->optional = optional;
             need->writable = k->writable;
         }
+    }
+}
+
+/* Adds the external data file of a qcow2 image. <dataStore> overrides the name in the image's header. */
+static void add_data_store_needs(struct needs_collector *t, const struct domain_disk *k)
+{
+    const char *file = value_at_path(t, k->source_node, "dataStore/source@file");
+    struct domain_need *need =
+        add_need(t, k->node, NEED_IMAGE, "the data file of the VM's disk",
+                 file[0] != '\0' ? file : value_at_path(t, k->source_node, "dataStore/source@dev"));
+
+    if (need != NULL) {
+        need->format = "raw";
+        need->writable = k->writable;
     }
 }
 
@@ -399,6 +414,12 @@ static void add_device_needs(struct needs_collector *t, xmlNode *n)
     }
 }
 
+bool need_may_differ(const struct domain_need *need)
+{
+    return need->kind == NEED_FILE || (need->kind == NEED_IMAGE && !need->writable && need->disk != NULL &&
+                                       need->disk->below == 0 && strcmp(need->disk->type, "block") != 0);
+}
+
 int domain_needs(const struct domain *d, struct domain_needs *out)
 {
     struct needs_collector t = {d, out, false};
@@ -411,6 +432,10 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
         out->fixed = d->disks[i].reservations ? FIXED_RESERVATIONS : NULL;
     }
     add_disk_needs(&t);
+    for (size_t i = 0; i < d->n_disks; i++) {
+        add_data_store_needs(&t, &d->disks[i]);
+    }
+    add_data_store_needs(&t, &d->nvram);
     add_qemu_commandline_disk_needs(&t);
     add_firmware_kernel_and_emulator_needs(&t);
     add_data_file_needs(&t);
@@ -418,6 +443,9 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
         if (n->type == XML_ELEMENT_NODE && !(d->tidy && n->ns != NULL)) {
             add_device_needs(&t, n);
         }
+    }
+    for (size_t i = 0; i < out->n; i++) {
+        out->v[i].any_copy |= need_may_differ(&out->v[i]) && per_host_lists_file(d, out->v[i].name);
     }
     return t.failed ? RC_NO_MEMORY : RC_OK;
 }
@@ -453,6 +481,9 @@ static bool is_inside_dir(const char *path, const char *dir)
 /* Returns advice on how to make the dependency available on every host. */
 static const char *remedy_for_need(const struct domain_need *need)
 {
+    if (need->any_copy) {
+        return "put it on a volume, or create it on each host";
+    }
     if (need->kind == NEED_IMAGE || need->kind == NEED_FILE) {
         return "put it on a volume, or put an identical file on each host";
     }

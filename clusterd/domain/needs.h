@@ -54,6 +54,9 @@ struct domain_needs {
 int domain_needs(const struct domain *d, struct domain_needs *out);
 void domain_needs_fini(struct domain_needs *n);
 
+/* Whether an operator can declare that this file differs between hosts (per_host.h). The guest's data must
+ * not depend on the host, so it never applies to a writable disk or a backing file (D1). */
+bool need_may_differ(const struct domain_need *need);
 /* Returns true for a path in libvirt's own directories, where libvirt creates the files at each start. */
 bool need_path_is_libvirt_runtime(const char *path);
 /* Returns true for a path that the distribution provides on every host, such as QEMU's ROMs or OVMF

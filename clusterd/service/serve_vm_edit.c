@@ -9,10 +9,12 @@
 #include "common/cleanup.h"
 #include "common/json.h"
 #include "common/json_access.h"
+#include "core/placement/placement.h"
 #include "core/vm/last_run.h"
 #include "domain/addresses.h"
 #include "domain/change.h"
 #include "domain/generation_id.h"
+#include "domain/per_host.h"
 #include "domain/restore.h"
 #include "domain/size.h"
 #include "service/plan.h"
@@ -189,7 +191,19 @@ static int handle_vm_rename(struct call *c, struct json_object **result)
 
 /* ---- settings ---- */
 
-/* Applies a setting that is stored in the domain XML: memory, cpus or machine. */
+/* The settings that are stored in the domain XML. */
+static const char *const domain_keys[] = {"memory", "cpus", "machine", "per_host_files"};
+
+static bool has_domain_key(struct json_object *settings)
+{
+    for (size_t i = 0; i < sizeof domain_keys / sizeof *domain_keys; i++) {
+        if (json_object_object_get_ex(settings, domain_keys[i], NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int apply_setting_to_domain_xml(struct call *c, struct domain *d, const char *key, const char *value)
 {
     bool memory = strcmp(key, "memory") == 0;
@@ -197,6 +211,11 @@ static int apply_setting_to_domain_xml(struct call *c, struct domain *d, const c
 
     if (strcmp(key, "machine") == 0) {
         return features_set_machine_type(c, d, value);
+    }
+    if (strcmp(key, "per_host_files") == 0) {
+        return c->view.s->level < PER_HOST_FILES_LEVEL
+                   ? refuse_level(c->err, key, PER_HOST_FILES_LEVEL, c->view.s->level)
+                   : per_host_set_files(d, value != NULL ? value : "", c->err);
     }
     if (memory && !size_parse_memory(value, &n)) {
         return err_set(
@@ -211,11 +230,10 @@ static int apply_setting_to_domain_xml(struct call *c, struct domain *d, const c
     return memory ? domain_set_memory(d, n, c->err) : domain_set_cpus(d, (uint32_t)n, c->err);
 }
 
-/* Removes the keys that belong to the domain XML (memory, cpus, machine) from `settings`, and turns them into
- * an edit of the VM's definition. The keys that remain in `settings` are the VM's cluster settings. */
+/* Removes the keys that belong to the domain XML from `settings`, and turns them into an edit of the VM's
+ * definition. The keys that remain in `settings` are the VM's cluster settings. */
 static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, struct json_object *settings)
 {
-    static const char *const keys[] = {"memory", "cpus", "machine"};
     const char *xml = vm_next_counts(vm) ? vm->next->xml : vm->xml;
     struct domain d;
     char was[33];
@@ -224,12 +242,12 @@ static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, str
     if (rc != 0) {
         return rc;
     }
-    for (size_t i = 0; i < sizeof keys / sizeof *keys && rc == 0; i++) {
+    for (size_t i = 0; i < sizeof domain_keys / sizeof *domain_keys && rc == 0; i++) {
         struct json_object *value;
 
-        if (json_object_object_get_ex(settings, keys[i], &value)) {
-            rc = apply_setting_to_domain_xml(c, &d, keys[i], json_object_get_string(value));
-            json_object_object_del(settings, keys[i]);
+        if (json_object_object_get_ex(settings, domain_keys[i], &value)) {
+            rc = apply_setting_to_domain_xml(c, &d, domain_keys[i], json_object_get_string(value));
+            json_object_object_del(settings, domain_keys[i]);
         }
     }
     if (rc == 0 && domain_renew(&d) != 0) {
@@ -246,9 +264,7 @@ static int handle_vm_set(struct call *c, struct json_object **result)
     const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
     struct json_object *set = arg_get(c, "set");
 
-    if (vm != NULL && set != NULL &&
-        (json_object_object_get_ex(set, "memory", NULL) || json_object_object_get_ex(set, "cpus", NULL) ||
-         json_object_object_get_ex(set, "machine", NULL))) {
+    if (vm != NULL && set != NULL && has_domain_key(set)) {
         c->event.kind = EV_CMD_VM_EDIT;
         return convert_settings_to_xml_edit(c, vm, set);
     }

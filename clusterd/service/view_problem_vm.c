@@ -4,6 +4,7 @@
 
 #include "common/units.h"
 #include "core/fence/lock_release.h"
+#include "core/placement/placement.h"
 #include "core/shutdown/shutdown.h"
 #include "core/state_edit.h"
 #include "core/vm/condition.h"
@@ -171,6 +172,11 @@ static void format_host_dependency_hint(const struct view *v, const struct vm *v
         text_format(hint, TEXT_SIZE,
                     "connect the same storage to every host; to start the VM on a node that you know has the "
                     "right disk: clusterctl vm start %s --node NODE",
+                    vm->name);
+    } else if (vm->lacks == 0 && v->s->level >= PER_HOST_FILES_LEVEL) {
+        text_format(hint, TEXT_SIZE,
+                    "give every host the same file, or move the file to a cluster volume; if it is read-only "
+                    "and meant to differ: clusterctl vm set %s per_host_files=PATH",
                     vm->name);
     } else {
         text_format(hint, TEXT_SIZE,

@@ -122,6 +122,29 @@ static void a_placeholder_file_in_a_mount_point_is_not_mistaken_for_a_host_local
     assert_int_equal(found.files, 0);
 }
 
+#define PER_HOST_DOMAIN(devices)                                                                             \
+    "<domain><metadata><per-host xmlns='https://clusterd.invalid/xml/per-host/1'><file path='$H/m'/>"        \
+    "</per-host></metadata><devices>" devices "</devices></domain>"
+#define READ_ONLY_DISK(path) "<disk type='file'><source file='" path "'/><readonly/></disk>"
+
+/* Hand-written metadata must not exempt a file that holds the guest's data (D1). */
+static void only_a_read_only_disk_can_be_declared_to_differ_between_hosts(void **unused)
+{
+    (void)unused;
+    check_dependencies(PER_HOST_DOMAIN(READ_ONLY_DISK("$H/m")));
+    assert_mentions(found.lacks, "'$H/m' does not exist");
+    make("echo m >$H/m; echo n >$H/n; echo a >$V/top");
+    check_dependencies(PER_HOST_DOMAIN(READ_ONLY_DISK("$H/m")));
+    assert_int_equal(found.files, 0);
+    check_dependencies(PER_HOST_DOMAIN(READ_ONLY_DISK("$H/n")));
+    assert_mentions(found.own, "'$H/n'");
+    check_dependencies(PER_HOST_DOMAIN(DISK("raw", "$H/m")));
+    assert_mentions(found.own, "'$H/m'");
+    check_dependencies(PER_HOST_DOMAIN("<disk type='file'><source file='$V/top'/><backingStore type='file'>"
+                                       "<source file='$H/m'/></backingStore></disk>"));
+    assert_mentions(found.own, "backing file '$H/m'");
+}
+
 static void files_on_an_unmounted_volume_are_not_reported_missing(void **unused)
 {
     (void)unused;
@@ -397,6 +420,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_target_of_a_symlink_decides_whether_a_disk_is_host_local),
+        cmocka_unit_test(only_a_read_only_disk_can_be_declared_to_differ_between_hosts),
         cmocka_unit_test(files_on_an_unmounted_volume_are_not_reported_missing),
         cmocka_unit_test(a_placeholder_file_in_a_mount_point_is_not_mistaken_for_a_host_local_disk),
         cmocka_unit_test(missing_fw_cfg_and_acpi_table_files_of_a_vm_are_reported),

@@ -5,6 +5,7 @@
  * same path on two hosts count as the same file only if their checksums match.
  */
 #include "core/op/op.h"
+#include "core/placement/placement.h"
 #include "core/vm/blocker.h"
 #include "core/vm/readiness.h"
 
@@ -117,6 +118,17 @@ bool vm_host_nowhere(const struct state *s, const struct vm *vm)
     return true;
 }
 
+static void suggest_per_host_files(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+{
+    size_t len = strlen(why);
+
+    if (s->level >= PER_HOST_FILES_LEVEL) {
+        text_format(why + len, TEXT_SIZE - len,
+                    "; if it is read-only and meant to differ: clusterctl vm set %s per_host_files=PATH",
+                    vm->name);
+    }
+}
+
 bool vm_host_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     if ((vm->lacks & NODE_BIT(node)) != 0) {
@@ -136,9 +148,11 @@ bool vm_host_lacks(const struct state *s, const struct vm *vm, uint32_t node, ch
                     "%s differs between the nodes, and it is unknown which copy is correct; move it to a "
                     "shared volume (D1)",
                     vm->tied);
+        suggest_per_host_files(s, vm, why);
     } else if (vm->files != NULL && vm->files[node] != 0) {
         text_format(why, TEXT_SIZE, "the node's copy of %s differs from the copy that the VM uses (D1)",
                     vm->tied);
+        suggest_per_host_files(s, vm, why);
     } else {
         text_format(why, TEXT_SIZE, "%s is not on a shared volume and does not exist on the node", vm->tied);
     }

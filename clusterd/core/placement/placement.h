@@ -27,6 +27,9 @@ enum place_bar place_barred(const struct state *s, const struct usage *u, const 
 /* Appends to the reason for choosing the node what the VM has to do without there. */
 void place_warn_about_node(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
 
+/* From this level on, all nodes honor a VM's per_host_files (domain/per_host.h). */
+#define PER_HOST_FILES_LEVEL 11
+
 /* A node cannot report more than EVENT_KV_MAX VMs, including those that the cluster does not manage. */
 #define NODE_VMS_MAX 1000
 bool place_within_vm_limit(const struct state *s, uint32_t vms);

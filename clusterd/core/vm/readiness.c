@@ -175,7 +175,7 @@ node_set readiness_nodes_barred_from_move(const struct decide *d, const struct v
         vm_move_is_last_resort(d, vm)) {
         return 0;
     }
-    if ((degraded & NODE_BIT(vm->claim[0].node)) == 0) { /* otherwise staying is no better */
+    if ((degraded & NODE_BIT(vm->claim[0].node)) == 0) { /* otherwise a move loses nothing */
         barred |= degraded;
     }
     return barred & ~vm_claim_set(vm);

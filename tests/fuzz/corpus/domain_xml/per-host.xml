@@ -1,0 +1,1 @@
+<domain type='kvm'><name>a</name><memory>65536</memory><metadata><per-host xmlns='https://clusterd.invalid/xml/per-host/1'><file path='/m'/></per-host></metadata><devices><disk type='file'><source file='/m'><dataStore><source file='/d'/></dataStore></source><readonly/></disk></devices></domain>
