@@ -37,10 +37,10 @@ static const struct host_check {
     {HOST_UNFIT, NIC "/filterref/@filter", check_filter_exists, "network filter", NULL},
     {HOST_UNFIT, DISPLAY "/listen[@type='network']/@network", check_network_is_usable, NULL, NULL},
     {HOST_DEGRADED, NIC "[@type='network']/source/@portgroup", check_portgroup_exists, "portgroup", NULL},
+    {HOST_UNFIT, "(/domain | /domain/os//source | " DEVICES "/source)/seclabel[@model='dac']/label", check_owner_exists,
+     "the VM's security label", NULL},
     {HOST_UNFIT, "/domain/seclabel[not(@type='none')]/@model", check_security_model_is_active,
      "the VM's security model", NULL},
-    {HOST_UNFIT, "(/domain | " DEVICES "/source)/seclabel[@model='dac']/label", check_owner_exists,
-     "the VM's security label", NULL},
 
     /* files */
     {HOST_UNFIT, IMAGE_SOURCE "/config/@file", check_path_exists, "the configuration file of the VM's disk", NULL},
@@ -87,6 +87,8 @@ static const struct host_check {
      check_port_is_free, "display", "listen@address @listen"},
     {HOST_UNFIT, CHARDEV_BIND "[../@type='tcp']/@service", check_port_is_free, "character device", "@host"},
     {HOST_UNFIT, NIC "[@type='server']/source/@port", check_port_is_free, "network interface", "@address"},
+    {HOST_UNFIT, NIC "/portForward[@proto='tcp']/range[not(@exclude='yes')]/@start", check_port_is_free,
+     "port forwarding", ""},
     {HOST_UNFIT, DEVICES "vsock/cid[not(@auto='yes')]/@address", check_vsock_address_is_free,
      "the VM's vsock address", NULL},
 

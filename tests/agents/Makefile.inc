@@ -177,6 +177,14 @@ tests_agents_test_places_SOURCES = tests/agents/test_places.c
 tests_agents_test_places_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_places_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
+noinst_PROGRAMS += tests/agents/judge_domain
+tests_agents_judge_domain_SOURCES = tests/agents/judge_domain.c agents/vm/start_forecast.c
+tests_agents_judge_domain_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(VIRT_CFLAGS)
+tests_agents_judge_domain_LDFLAGS = -Wl,--wrap=virGetLastErrorCode,--wrap=cpu_prevents_start
+tests_agents_judge_domain_LDADD = libagents.a libdomain.a libcommon.a $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
+TESTS += tests/agents/domain-schema
+EXTRA_DIST += tests/agents/domain-schema tests/agents/domain-schema.txt
+
 check_PROGRAMS += tests/agents/test_cpu
 tests_agents_test_cpu_SOURCES = tests/agents/test_cpu.c
 tests_agents_test_cpu_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
