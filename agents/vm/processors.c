@@ -121,17 +121,24 @@ static void print_host_cpu_and_models(struct host *host)
     (void)puts("end: yes");
 }
 
+#define ITCO_VERSION 9001000 /* libvirt 9.1 */
+
 /* Prints this host's hardware and QEMU features as "key=value" words. Also stores them in host->offers, as
  * one string. */
 static void print_host_capabilities(struct host *host)
 {
     CLEANUP(cpu_words_fini) struct cpu_words words = {.count = 0};
     char word[OFFER_SIZE];
+    unsigned long version;
     const char *at;
 
     host->capabilities = virConnectGetCapabilities(host->conn);
     if (host->capabilities != NULL) {
         offers_collect_host_features(host->capabilities, "", &host->offers);
+    }
+    if (host->capabilities != NULL && virConnectGetLibVersion(host->conn, &version) == 0 &&
+        version < ITCO_VERSION) {
+        buf_raw(&host->offers, "itco=no ", strlen("itco=no "));
     }
     buf_u8(&host->offers, 0);
     at = host->offers.failed ? "" : (const char *)host->offers.data;

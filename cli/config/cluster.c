@@ -176,6 +176,9 @@ static int fetch_vm_into_model(struct cli *c, struct json_object *model, const c
     put_text(o, "wanted", out_text(vm, "wanted"));
     put_json(o, "settings", nondefault_vm_settings(out_get(vm, "settings")));
     put_text(o, "xml", get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"));
+    if (out_bool(vm, "lacks_itco")) {
+        put_bool(o, "lacks_itco", true);
+    }
     put_json(out_get(model, "vms"), name, o);
     if (vm_states_out != NULL) {
         put_text(vm_states_out, name, out_text(vm, "state"));

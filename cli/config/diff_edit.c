@@ -19,11 +19,12 @@
 /* The cluster has a domain as the file does, or as `vm add` would make it of that. */
 static bool same_domain(struct json_object *now, struct json_object *wanted)
 {
-    static const char *const forms[] = {"xml", "fitted", "fitted_earlier"};
+    const char *const forms[] = {"xml", "fitted", "fitted_earlier",
+                                 out_bool(now, "lacks_itco") ? "fitted_without_itco" : NULL};
     bool same = false;
 
     if (out_get(wanted, "unchanged") == NULL) { /* each rule and each start order asks again */
-        for (size_t i = 0; i < sizeof forms / sizeof *forms && !same; i++) {
+        for (size_t i = 0; i < sizeof forms / sizeof *forms && forms[i] != NULL && !same; i++) {
             same = out_get(wanted, forms[i]) != NULL &&
                    config_same_domain(get_text(now, "xml"), get_text(wanted, forms[i]));
         }

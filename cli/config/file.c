@@ -273,8 +273,9 @@ static void keep_fitted(const struct domain_vm *d, struct json_object *vm)
     }
 }
 
-/* LEGACY: the cluster may have stored the VM as 0.1.0 adapted it. */
-static void keep_fitted_earlier(struct admission in, const char *text, struct json_object *vm)
+/* Stores under `key` what another admission makes of the domain. */
+static void keep_other_form(const struct admission *in, const char *text, struct json_object *vm,
+                            const char *key)
 {
     struct domain_vm *d = calloc(1, sizeof *d);
     struct errs all;
@@ -282,12 +283,23 @@ static void keep_fitted_earlier(struct admission in, const char *text, struct js
     if (d == NULL) {
         abort();
     }
-    in.as_level_6 = true;
-    if (out_get(vm, "fitted") != NULL && domain_admit(d, text, strlen(text), &in, &all) == 0) {
-        put_text(vm, "fitted_earlier", d->domain.xml);
+    if (domain_admit(d, text, strlen(text), in, &all) == 0) {
+        put_text(vm, key, d->domain.xml);
     }
     domain_vm_fini(d);
     free(d);
+}
+
+static void keep_other_forms(struct admission in, const char *text, struct json_object *vm)
+{
+    if (strstr(text, "itco") != NULL) {
+        in.lacks_itco = true;
+        keep_other_form(&in, text, vm, "fitted_without_itco");
+    }
+    if (out_get(vm, "fitted") != NULL) { /* LEGACY: the cluster may have stored the VM as 0.1.0 adapted it */
+        in.as_level_6 = true;
+        keep_other_form(&in, text, vm, "fitted_earlier");
+    }
 }
 
 static void add_mac_warning(struct json_object *vm, const char *name, const char *mac, const char *other)
@@ -377,7 +389,7 @@ static void check_domain(struct loader *l, const xmlNode *n, const char *name, c
     if (all.n == 0) {
         domain_collect_warnings(d, &in);
         keep_fitted(d, vm);
-        keep_fitted_earlier(in, text, vm);
+        keep_other_forms(in, text, vm);
         warn_macs(l, d, vm);
     }
     fail_domain(l, n, name, &all, true);

@@ -17,7 +17,8 @@
  *                                               0.1.0 made of it; "unchanged" and "same_uuid", the cached
  *                                               results of comparing it with the cluster's
  *
- * A cluster's "xml" includes the VM's pending changes.
+ * A cluster's "xml" includes the VM's pending changes. If its VMs have "lacks_itco" (domain/admit.h), it
+ * stores a file's "fitted_without_itco".
  *
  * An OBJECT has the IN_CONFIG fields of its type (core/objects/field.h). An attribute of the document is a
  * text, and is left out at its default; a flag is "yes". Child elements are [NAME…] or {KEY: VALUE}.

@@ -333,24 +333,31 @@ static void drop_root_namespace_prefix(struct domain *d, struct buf *change_log)
     }
 }
 
-/* Applies the adaptations that need no random numbers, and so give the same result each time. */
-/* libvirt 9.1 and later write this watchdog into every q35 definition, and add it again if it is missing.
- * Older versions refuse it. */
-static void drop_implicit_watchdog(struct domain *d, struct buf *change_log)
+/* libvirt 9.1 and later write this watchdog into every q35 definition, and add it again with the action
+ * 'reset' if it is missing. Older versions refuse it. So 'none' is removed only where it is refused. */
+static void drop_implicit_watchdog(struct domain *d, bool is_refused, struct buf *change_log)
 {
     xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", true);
 
     for (xmlNode *n = xmlFirstElementChild(devices); n != NULL; n = xmlNextElementSibling(n)) {
-        if (xml_is_named(n, "watchdog") && xml_value_is(n, "@model", "itco") &&
-            (xmlHasProp(n, (const xmlChar *)"action") == NULL || xml_value_is(n, "@action", "reset"))) {
+        if (!xml_is_named(n, "watchdog") || !xml_value_is(n, "@model", "itco")) {
+            continue;
+        }
+        if (xmlHasProp(n, (const xmlChar *)"action") == NULL || xml_value_is(n, "@action", "reset")) {
             xml_remove_element(n);
             adapt_report_change(change_log, "removed the watchdog 'itco', which libvirt adds automatically "
                                             "since version 9.1, and refuses before that");
-            return;
+        } else if (is_refused && xml_value_is(n, "@action", "none")) {
+            xml_remove_element(n);
+            adapt_report_change(
+                change_log, "removed the watchdog 'itco' with action 'none', because a node has a libvirt "
+                            "before 9.1, which refuses it; later versions add it with action 'reset'");
         }
+        return;
     }
 }
 
+/* Applies the adaptations that need no random numbers, and so give the same result each time. */
 static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     struct domain *d = &vm->domain;
@@ -378,7 +385,7 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     }
     adapt_set_missing_cache_modes_to_none(d, &vm->adapted);
     if (!in->as_level_6 && !in->keeps_itco) {
-        drop_implicit_watchdog(d, &vm->adapted);
+        drop_implicit_watchdog(d, in->lacks_itco, &vm->adapted);
     }
     if (!in->first) {
         adapt_make_local_media_optional(d, in->volume_dir, &vm->adapted);

@@ -40,6 +40,7 @@ struct admission {
     bool installs;   /* that is taken, too: nothing need be said of it */
     bool draft;      /* what would be drawn by lot, a UUID and MAC addresses, stays missing */
     bool keeps_itco; /* the VM that is edited has this watchdog, so its removal would be a change */
+    bool lacks_itco; /* some node's libvirt refuses that watchdog */
     /* LEGACY: adapt the XML as 0.1.0 did up to feature level 6, to recognise a definition that it stored. */
     bool as_level_6;
 };

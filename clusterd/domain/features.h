@@ -11,6 +11,7 @@
  *   cpuset=0-15             the CPU numbers that its cgroups accept
  *   numa=0-1                its NUMA nodes
  *   hugepages=2048/512      a page size in KiB, and how many such pages it can provide
+ *   itco=no                 its libvirt refuses the watchdog model itco
  *   phys-bits=46            its CPU's physical address bits
  *   fixed-tsc=2400000000    its TSC frequency in Hz, if its CPU cannot scale the TSC for guests
  *

@@ -165,6 +165,16 @@ int features_set_machine_type(struct call *c, struct domain *d, const char *valu
 
 /* ---- missing features ---- */
 
+bool features_lack_itco(const struct state *s)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (offers_contain_key_value(node_reported_host_features(s, id), "itco", "no")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void features_warn_missing(struct call *c, struct domain_vm *d)
 {
     const struct reports r = collect_feature_reports(c->view.s);

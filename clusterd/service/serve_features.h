@@ -12,6 +12,8 @@
 int features_resolve_machine_type(struct call *c, struct domain_vm *d);
 /* Implements `vm set VM machine=VALUE`. Changes the XML tree; the caller must call domain_renew(). */
 int features_set_machine_type(struct call *c, struct domain *d, const char *value);
+/* Whether some node has reported that its libvirt refuses the watchdog model itco. */
+bool features_lack_itco(const struct state *s);
 /* Adds a warning line to d->adapted for each host feature that the VM needs and some nodes lack. */
 void features_warn_missing(struct call *c, struct domain_vm *d);
 /* Records in the vm-add event which nodes lack a host feature that the VM needs, so that the VM's first

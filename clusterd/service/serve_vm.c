@@ -77,6 +77,9 @@ static int handle_vm_show(struct call *c, struct json_object **result)
         if (vm_next_counts(vm)) {
             put_text(*result, "next_xml", vm->next->xml);
         }
+        if (arg_flag(c, "brief") && features_lack_itco(c->view.s)) { /* for `config diff` */
+            put_bool(*result, "lacks_itco", true);
+        }
     }
     view_put_vm_details(&c->view, vm, *result); /* the schema has them last */
     return 0;
@@ -312,6 +315,7 @@ static int admission_init(struct admission *in, const struct call *c)
 
     *in = (struct admission){.name = arg_text(c, "name"),
                              .host_cache = has_setting(c, "host_cache", "accept"),
+                             .lacks_itco = features_lack_itco(s),
                              .volume_dir = c->ctx->volume_dir,
                              .volume = volume,
                              .volumes = s->volumes,

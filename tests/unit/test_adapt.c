@@ -300,6 +300,23 @@ static void the_watchdog_that_a_newer_libvirt_adds_is_removed(void **unused)
     stays(HEAD "<devices><watchdog model='itco' action='poweroff'/></devices></domain>");
 }
 
+static void a_disabled_itco_watchdog_is_removed_only_where_libvirt_refuses_it(void **unused)
+{
+    static const char disabled[] = HEAD "<devices><watchdog model='itco' action='none'/></devices></domain>";
+
+    (void)unused;
+    stays(disabled);
+    assert_int_equal(admit_xml(disabled, (struct admission){.lacks_itco = true}), 0);
+    assert_null(strstr(d.domain.xml, "itco"));
+    assert_non_null(strstr(said, "removed the watchdog 'itco' with action 'none'"));
+    domain_vm_fini(&d);
+    assert_int_equal(admit_xml(HEAD "<devices><watchdog model='itco' action='pause'/></devices></domain>",
+                               (struct admission){.lacks_itco = true}),
+                     0);
+    assert_non_null(strstr(d.domain.xml, "itco"));
+    domain_vm_fini(&d);
+}
+
 static void on_reboot_destroy_becomes_restart_and_xml_with_two_vms_is_refused(void **unused)
 {
     (void)unused;
@@ -605,6 +622,7 @@ int main(void)
         cmocka_unit_test(every_form_of_an_empty_cd_drive_is_accepted),
         cmocka_unit_test(a_missing_mac_address_is_generated_without_collision),
         cmocka_unit_test(the_watchdog_that_a_newer_libvirt_adds_is_removed),
+        cmocka_unit_test(a_disabled_itco_watchdog_is_removed_only_where_libvirt_refuses_it),
         cmocka_unit_test(on_reboot_destroy_becomes_restart_and_xml_with_two_vms_is_refused),
         cmocka_unit_test(libvirts_runtime_attributes_are_removed_from_the_domain_xml),
         cmocka_unit_test(every_reason_for_refusing_a_domain_xml_is_listed),
