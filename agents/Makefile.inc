@@ -26,6 +26,12 @@ pkglibexec_PROGRAMS += agents/mail
 agents_mail_SOURCES = agents/mail.c
 agents_mail_LDADD = libagents.a
 
+# Listens for the watchdogs and panics of guests.
+pkglibexec_PROGRAMS += agents/guest-events
+agents_guest_events_SOURCES = agents/guest_events.c
+agents_guest_events_CFLAGS = $(AM_CFLAGS) $(VIRT_CFLAGS) -pthread
+agents_guest_events_LDADD = libagents.a libcommon.a $(VIRT_LIBS)
+
 # Keeps prestarted fence agents waiting until the decision to fence is committed.
 pkglibexec_PROGRAMS += agents/fence-keeper
 agents_fence_keeper_SOURCES = agents/fence_keeper.c

@@ -10,6 +10,7 @@
 #include "adapters/contact_file.h"
 #include "adapters/corosync/corosync.h"
 #include "adapters/net/floating.h"
+#include "adapters/guest_events.h"
 #include "adapters/host.h"
 #include "service/identity.h"
 #include "service/ipc.h"
@@ -79,6 +80,7 @@ struct daemon {
     struct identity *identity;
     struct ipc *ipc;
     struct watch *watch;
+    struct guest_events *guest_events;
     struct consoles *consoles;
     struct shell *shell; /* NULL while we wait for corosync */
     struct request_ctx command;
@@ -287,6 +289,11 @@ static void on_witness_done(void *ctx, const uint8_t *data, const struct err *er
 static void on_look(void *ctx)
 {
     shell_look(((struct daemon *)ctx)->shell);
+}
+
+static void on_guest_failure(void *ctx, const char *line)
+{
+    shell_guest_failed(((struct daemon *)ctx)->shell, line);
 }
 
 static struct json_object *handle(struct daemon *d, const char *data, size_t len, uint64_t request)
@@ -528,6 +535,9 @@ static int take_part(struct daemon *d, struct err *err)
     d->watch = watch_new(d->conf.libvirt_run_dir, on_look, d);
     watch_below(d->watch, LIBVIRT_STATE_DIR "/snapshot");
     watch_below(d->watch, LIBVIRT_STATE_DIR "/checkpoint");
+    d->guest_events = guest_events_new(
+        &(struct guest_events_config){CLUSTERD_GUEST_EVENTS_PROGRAM, d->conf.hypervisor, d->lock_dir,
+                                      d->conf.libvirt_run_dir, on_guest_failure, d});
     d->ticker = ticker_new(&d->ports.clock, next_tick_ms, on_tick, d);
     d->backup_check = g_timeout_add_seconds(BACKUP_CHECK_S, on_backup_check, d);
     log_notice("clusterd " PACKAGE_VERSION
@@ -671,6 +681,7 @@ static void finish(struct daemon *d)
     }
     ticker_free(d->ticker);
     watch_free(d->watch);
+    guest_events_free(d->guest_events);
     consoles_free(d->consoles);
     store_worker_stop(d->store);
     shell_free(d->shell);

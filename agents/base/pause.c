@@ -7,7 +7,7 @@
 #define PAUSED_API_ERROR 14
 
 /*
- * Lists every pause reason of libvirt 11.3. The cluster resumes a VM that is VIRT_PAUSED, resets one that
+ * Lists every pause reason of libvirt 11.3. The cluster resumes a VM that is VIRT_PAUSED, reboots one that
  * is VIRT_CRASHED, and waits in the other states. clusterd/core/vm/resume.h limits the attempts.
  */
 static const struct pause_reason reasons[] = {
@@ -19,8 +19,7 @@ static const struct pause_reason reasons[] = {
     [VIR_DOMAIN_PAUSED_SAVE] = {.state = VIRT_SAVING, .held = true},
     [VIR_DOMAIN_PAUSED_DUMP] = {.state = VIRT_PAUSED, .held = true},
     [VIR_DOMAIN_PAUSED_IOERROR] = {.state = VIRT_PAUSED},
-    [VIR_DOMAIN_PAUSED_WATCHDOG] =
-        {.state = VIRT_PAUSED}, /* the VM's <watchdog> action is pause or dump, not reset */
+    [VIR_DOMAIN_PAUSED_WATCHDOG] = {.state = VIRT_PAUSED}, /* never resumed: vm/failed_guest.h */
     [VIR_DOMAIN_PAUSED_FROM_SNAPSHOT] = {.state = VIRT_PAUSED},
     [VIR_DOMAIN_PAUSED_SHUTTING_DOWN] = {.state = VIRT_STOPPING},
     [VIR_DOMAIN_PAUSED_SNAPSHOT] = {.state = VIRT_PAUSED, .held = true},

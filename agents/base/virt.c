@@ -150,8 +150,21 @@ static enum virt_state paused(virDomainPtr dom, int reason)
     return pause_reason_find(reason)->state;
 }
 
+static bool is_failed_guest_being_dumped(virDomainPtr dom, int state, int reason)
+{
+    CLEANUP(buf_fini) struct buf status = BUF_INIT;
+
+    return (state == VIR_DOMAIN_CRASHED ||
+            (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_WATCHDOG)) &&
+           strstr(virt_read_status_file(virDomainGetName(dom), &status), " async='dump'") != NULL;
+}
+
 enum virt_state virt_state_of(virDomainPtr dom, int state, int reason)
 {
+    /* The cluster would restart a paused or crashed guest, and so cut the dump short. */
+    if (is_failed_guest_being_dumped(dom, state, reason)) {
+        return VIRT_RUNNING;
+    }
     switch (state) {
     case VIR_DOMAIN_RUNNING:
         return reason == VIR_DOMAIN_RUNNING_POSTCOPY_FAILED ? VIRT_CRASHED /* it lacks a part of its memory */

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,7 @@
 #define GUESTS_LIST "/var/lib/libvirt/libvirt-guests"
 #define GUESTS_S    3600 /* max. seconds for libvirt-guests to stop all VMs, at up to 5 minutes each */
 #define OVERTAKEN_S 15   /* a job can begin this long after a shutdown that the cluster has not noticed */
+#define WATCHDOG_S  600  /* a guest can take this long to shut down at its watchdog's request */
 #define LIST_MAX    65536
 #define LINE_SHOWN  160
 
@@ -225,6 +227,46 @@ void cause_describe_kvm_internal_error(const char *log, struct cause *c)
     }
 }
 
+static char *watchdog_note_path(const char *lock_dir, const char *uuid, enum cause_kind looks_like)
+{
+    return g_strdup_printf("%s/%s.watchdog-%s", lock_dir, uuid, cause_keyword(looks_like));
+}
+
+void cause_note_watchdog(const char *lock_dir, const char *uuid, enum cause_kind looks_like)
+{
+    g_autofree char *path = watchdog_note_path(lock_dir, uuid, looks_like);
+    AUTO_CLOSE int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+    (void)futimens(fd, NULL);
+}
+
+static bool stopped_by_watchdog(const char *lock_dir, const char *uuid, enum cause_kind looks_like,
+                                time_t vm_start_time, time_t vm_stop_time)
+{
+    g_autofree char *path = watchdog_note_path(lock_dir, uuid, looks_like);
+    struct stat st;
+
+    return stat(path, &st) == 0 && st.st_mtime > vm_start_time && vm_stop_time - st.st_mtime <= WATCHDOG_S;
+}
+
+static void set_watchdog_cause(struct cause *c, const char *effect)
+{
+    c->kind = CAUSE_WATCHDOG;
+    (void)snprintf(c->text, sizeof c->text, "%s and %s", causes[c->kind].text, effect);
+}
+
+/* `note` is the VM's lock file, in which failed_guest_stop() records why it destroys a VM. */
+static void refine_cause_of_destroy(const char *note, const char *log, struct cause *c)
+{
+    if (strstr(note, cause_keyword(CAUSE_INTERNAL_ERROR)) != NULL) {
+        cause_describe_kvm_internal_error(log, c);
+    } else if (strstr(note, cause_keyword(CAUSE_WATCHDOG)) != NULL) {
+        set_watchdog_cause(c, "paused the guest");
+    } else if (strstr(note, cause_keyword(CAUSE_PANICKED)) != NULL) {
+        set_cause(c, CAUSE_PANICKED);
+    }
+}
+
 /* Whether the lock file names an action that only works on an existing QEMU, and so begins no new run. */
 static bool action_needs_running_vm(const char *note)
 {
@@ -269,8 +311,10 @@ bool cause_find_why_vm_stopped(const char *lock_dir, const char *uuid, const cha
         return true;
     }
     cause_from_domain_log(log, c);
-    if (c->kind == CAUSE_DESTROYED && strstr(last, cause_keyword(CAUSE_INTERNAL_ERROR)) != NULL) {
-        cause_describe_kvm_internal_error(log, c); /* failed_guest_stop() has stopped the VM */
+    if (c->kind == CAUSE_DESTROYED) {
+        refine_cause_of_destroy(last, log, c);
+    } else if (stopped_by_watchdog(lock_dir, uuid, c->kind, began, ended)) {
+        set_watchdog_cause(c, c->kind == CAUSE_SHUTDOWN ? "shut the guest down" : "powered the VM off");
     } else if (c->kind == CAUSE_CRASHED) {
         refine_cause_from_kernel_log(name, ended, c);
     } else if ((c->kind == CAUSE_SHUTDOWN || c->kind == CAUSE_SAVED) &&

@@ -24,6 +24,7 @@
     X(CAUSE_KILLED, "killed", "a process on the host terminated the VM's QEMU process")                      \
     X(CAUSE_MEMORY, "memory", "the host ran out of memory, and the kernel killed the VM's QEMU process")     \
     X(CAUSE_PANICKED, "panicked", "the guest crashed (kernel panic)")                                        \
+    X(CAUSE_WATCHDOG, "watchdog", "the guest's watchdog expired")                                            \
     X(CAUSE_INTERNAL_ERROR, "internal-error", "the guest crashed with a KVM internal error")                 \
     X(CAUSE_CRASHED, "crashed", "QEMU crashed or was killed; neither its log nor the kernel log shows why")  \
     X(CAUSE_SAVED, "saved", "the VM was saved outside the cluster's control, for example with virsh save")   \
@@ -50,6 +51,9 @@ const char *cause_keyword(enum cause_kind kind);
 void cause_from_domain_log(const char *log, struct cause *c);
 /* Like cause_from_domain_log(), for a guest that is known to have ended in the run state internal-error. */
 void cause_describe_kvm_internal_error(const char *log, struct cause *c);
+/* Records that the VM's watchdog has expired, and will end QEMU in a way that the log shows as `looks_like`.
+ */
+void cause_note_watchdog(const char *lock_dir, const char *uuid, enum cause_kind looks_like);
 /* Gets the last line that QEMU wrote to the domain's log since it was last started. Returns false if there
  * is none. */
 bool cause_read_last_qemu_message(const char *domain_name, char *line, size_t size);

@@ -650,7 +650,7 @@ static void unmark_old_images(void)
 
 static int resume(struct action *a)
 {
-    bool io_error = virt_has_io_error(a->dom);
+    bool io_error = virt_has_io_error(a->dom), failed = guest_is_halted_by_failure(a->dom);
     enum virt_state state = virt_state(a->dom);
 
     if (ocf_bool("disks_moved")) {
@@ -661,8 +661,10 @@ static int resume(struct action *a)
         ocf_say("state: %s", virt_state_word(state));
         return OCF_SUCCESS;
     }
-    if (state ==
-        VIRT_CRASHED) { /* its guest panicked, and <on_crash> is preserve: nothing but a new boot helps */
+    if (failed && failed_guest_may_stop(a->dom)) {
+        return failed_guest_stop(a->dom);
+    }
+    if (failed || state == VIRT_CRASHED) { /* only a new boot helps, and a reset keeps the images open */
         if (virDomainReset(a->dom, 0) < 0) {
             return vm_fail("reset crashed");
         }
@@ -719,7 +721,7 @@ const struct action_row action_resume = {
     .description =
         "resumes a paused VM. Refuses to resume an incomplete copy of the VM, left on the target node by an "
         "unfinished migration. If state_file is set, deletes that file after the VM resumes (S7). Stops a VM "
-        "that has crashed with a KVM internal error, and fails.",
+        "that a panic, its watchdog or a KVM internal error has halted, and fails.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .run = resume,
 };

@@ -12,7 +12,8 @@ const ENDED = /^operation \d+ ([\w-]+)(?:: ([^]*))?/;
 const DISK_CHANGE = / action=(\S+)(?: name=(\S+))?/;
 /** The kinds of entries that get a row although no operation or command has caused them. */
 const INCIDENTS = new Set(["node-up", "node-lost", "node-left", "node-stopped", "node-isolated", "node-unsteady",
-    "node-slow-disk", "quorum-forced", "quorum-outage", "feature-level", "vm-ended", "vm-guest", "vm-check"]);
+    "node-slow-disk", "quorum-forced", "quorum-outage", "feature-level", "vm-ended", "vm-guest", "vm-check",
+    "guest-failure"]);
 
 /** Entries without an operation ID that continue the latest task of another kind: the same user's, or the same VM's. */
 const CONTINUES = new Map([["create", "create"], ["vm-hold", "create"], ["backup-report", "backup"]]);

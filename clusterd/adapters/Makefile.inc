@@ -47,6 +47,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/store/worker_impl.h \
 	clusterd/adapters/ticker.c clusterd/adapters/ticker.h \
 	clusterd/adapters/userspace.c \
+	clusterd/adapters/guest_events.c clusterd/adapters/guest_events.h \
 	clusterd/adapters/watch.c clusterd/adapters/watch.h \
 	clusterd/adapters/contact_file.c clusterd/adapters/contact_file.h \
 	clusterd/adapters/watchdog.c clusterd/adapters/watchdog.h \
@@ -62,6 +63,7 @@ clusterd_paths = -DCLUSTERD_STATE_DIR='"$(localstatedir)/lib/clusterd"' -DCLUSTE
 	-DCLUSTERD_CONF_FILE='"$(sysconfdir)/clusterd/clusterd.conf"' -DCLUSTERD_OCF_ROOT='"$(ocfrootdir)"' \
 	-DCLUSTERD_AGENT_DIR='"$(ocfrootdir)/resource.d/clusterd"' -DCLUSTERD_HOST_PROGRAM='"$(pkglibexecdir)/host"' \
 	-DCLUSTERD_MAIL_PROGRAM='"$(pkglibexecdir)/mail"' -DCLUSTERD_WITNESS_PROGRAM='"$(pkglibexecdir)/witness"' \
+	-DCLUSTERD_GUEST_EVENTS_PROGRAM='"$(pkglibexecdir)/guest-events"' \
 	-DCLUSTERD_KEEPER_PROGRAM='"$(pkglibexecdir)/fence-keeper"'
 
 sbin_PROGRAMS += clusterd/clusterd

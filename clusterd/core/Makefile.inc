@@ -66,6 +66,7 @@ libcore_a_SOURCES = \
 	clusterd/core/fence/storage_clients.c \
 	clusterd/core/fence/verify.c clusterd/core/fence/verify.h \
 	clusterd/core/guest/app_check.c \
+	clusterd/core/guest/crash.c clusterd/core/guest/crash.h clusterd/common/guest_failure.h \
 	clusterd/core/guest/apply.c \
 	clusterd/core/guest/guest.h \
 	clusterd/core/guest/members.c \

@@ -394,6 +394,16 @@ struct vm_end {
     char text[TEXT_SIZE];
 };
 
+/* The last EV_GUEST_FAILURE of a VM (guest/crash.h). Level 11. */
+struct vm_failure {
+    int64_t time_ms;    /* wall clock; 0: there was none */
+    uint32_t kind;      /* enum guest_failure */
+    uint32_t count;     /* of the failures in its series */
+    bool unrecovered;   /* the guest may be hung, and has not been restarted or reset since */
+    uint64_t index;     /* the last entry before the failure */
+    uint64_t run_ended; /* the entry of the VM's last start, stop or reset */
+};
+
 /* The command that stopped or saved a VM. Empty once the VM should run again. */
 struct vm_stop {
     char by[NAME_SIZE];
@@ -741,6 +751,7 @@ struct vm {
     bool found;     /* it ran before it was added, and has not been compared with its definition yet */
     bool suspended; /* an administrator has suspended it by hand: it stays so until `vm start` */
     struct vm_end end;
+    struct vm_failure failure;
     node_set lacks; /* nodes that have said that they lack something which it takes from its host */
     char lacks_what[TEXT_SIZE];
     char tied[TEXT_SIZE];  /* a file of it that only some nodes have, or disk_only_on has */
@@ -1428,7 +1439,8 @@ unsigned state_vm_position(const struct state *s, const char *name);
  * wants it to be reset then. */
 bool guest_hangs(const struct vm *vm);
 bool guest_is_reset(const struct vm *vm);
-const char *guest_key(const struct vm *vm); /* "answers", "hangs", or "" */
+const char *guest_reset_reason(const struct vm *vm); /* regardless of restart_limit; or NULL */
+const char *guest_key(const struct vm *vm);          /* "answers", "hangs", or "" */
 struct vm *state_vm_by_uuid(const struct state *s, const char *uuid);
 struct volume *state_volume(const struct state *s, const char *name);
 /* How many fence devices reach the node. */

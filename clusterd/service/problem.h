@@ -136,6 +136,8 @@ enum severity {
     X(QEMU_FROZEN, "qemu-frozen", DOWN) \
     X(GUEST_SLEEPING, "guest-sleeping", INFO) \
     X(GUEST_HUNG, "guest-hung", DOWN) \
+    X(GUEST_CRASHED, "guest-crashed", INFO) /* a recent watchdog expiry or panic */ \
+    X(GUEST_WATCHDOG, "guest-watchdog", RISK) /* it has expired, and the guest may still be hung */ \
     X(CHECK_FAILED, "check-failed", DOWN) \
     X(UPLINK_LOST, "uplink-lost", DOWN) \
     X(STP_DELAY, "stp-delay", RISK) /* a bridge would interrupt a VM that migrates to it */ \

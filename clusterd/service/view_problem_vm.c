@@ -3,6 +3,9 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "common/clock.h"
+#include "common/guest_failure.h"
+#include "core/age.h"
 #include "core/fence/lock_release.h"
 #include "core/placement/placement.h"
 #include "core/shutdown/shutdown.h"
@@ -325,6 +328,47 @@ static void report_vm_of_unknown_state(const struct vm *vm, const struct node *n
                      vm->unclear_why[0] != '\0' ? ": " : "", vm->unclear_why);
 }
 
+#define UNRECOVERED_SHOWN_MS (24 * 3600 * 1000) /* the cluster cannot see that a guest has recovered */
+
+static bool is_recent(const struct view *v, int64_t time_ms, int64_t period_ms)
+{
+    return time_ms != 0 && age_ms(v->s, realtime_ms(), time_ms) <= period_ms;
+}
+
+static bool was_stopped_by_guest_failure(const struct view *v, const struct vm *vm)
+{
+    return is_recent(v, vm->end.time_ms, GUEST_FAILURE_SERIES_MS) &&
+           cause_is_watchdog_or_panic(vm->end.cause);
+}
+
+static bool guest_has_failed_recently(const struct view *v, const struct vm *vm)
+{
+    int64_t period_ms = vm->failure.unrecovered ? UNRECOVERED_SHOWN_MS : GUEST_FAILURE_SERIES_MS;
+
+    return vm->wanted == WANT_RUNNING &&
+           (is_recent(v, vm->failure.time_ms, period_ms) || was_stopped_by_guest_failure(v, vm));
+}
+
+static void report_guest_failure(const struct view *v, const struct vm *vm, struct json_object *problems)
+{
+    bool stopped = was_stopped_by_guest_failure(v, vm) && vm->end.time_ms >= vm->failure.time_ms;
+    bool may_hang = !stopped && vm->failure.unrecovered && vm->claims > 0;
+    char hint[TEXT_SIZE], when[32] = "?", repeats[48] = "";
+
+    (void)view_local_time(stopped ? vm->end.time_ms : vm->failure.time_ms, when);
+    if (!stopped && vm->failure.count > 1) {
+        text_format(repeats, sizeof repeats, " (%u times so far)", vm->failure.count);
+    }
+    text_format(hint, sizeof hint,
+                may_hang
+                    ? "check the VM's console; if the guest is hung: clusterctl vm reset %s"
+                    : "look for the cause in the guest's log; for the history: clusterctl events --vm %s",
+                vm->name);
+    view_put_problem(problems, may_hang ? PROBLEM_GUEST_WATCHDOG : PROBLEM_GUEST_CRASHED, vm->name, hint,
+                     "VM '%s' %s %s: %s%s", vm->name, may_hang ? "may be hung since" : "failed at", when,
+                     stopped ? vm->end.text : guest_failure_text(vm->failure.kind), repeats);
+}
+
 static bool vm_has_outage(const struct view *v, const struct vm *vm)
 {
     return vm_should_start_or_move_but_is_idle(v, vm) || vm_waits_for_lock(vm) || vm->guest == GUEST_HANGS ||
@@ -371,6 +415,9 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
     if (vm->guest == GUEST_HANGS) {
         report_hung_guest(vm, problems);
     }
+    if (guest_has_failed_recently(v, vm)) {
+        report_guest_failure(v, vm, problems);
+    }
     if (vm->check.state == CHECK_FAILED) {
         view_app_check_problem(v, vm, problems);
     }
@@ -379,7 +426,8 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
 static bool vm_has_minor_problem(const struct view *v, const struct vm *vm)
 {
     return vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' || vm->unstored[0] != '\0' ||
-           runs_without_pending_changes(vm) || vm->condition != CONDITION_NORMAL;
+           runs_without_pending_changes(vm) || vm->condition != CONDITION_NORMAL ||
+           guest_has_failed_recently(v, vm);
 }
 
 static void report_unlisted_vms(const struct view *v, unsigned down, unsigned minor,

@@ -88,6 +88,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/vm/lock_watch.c clusterd/shell/vm/lock_watch.h \
 	clusterd/shell/vm/lun_watch.c clusterd/shell/vm/lun_watch.h \
 	clusterd/shell/vm/noted.c clusterd/shell/vm/noted.h \
+	clusterd/shell/vm/guest_failures.c clusterd/shell/vm/guest_failures.h \
 	clusterd/shell/vm/stalls.c clusterd/shell/vm/stalls.h \
 	clusterd/shell/vm/other_disks.c clusterd/shell/vm/other_disks.h clusterd/shell/vm/outage.c clusterd/shell/vm/outage.h \
 	clusterd/shell/vm/places.c clusterd/shell/vm/places.h \

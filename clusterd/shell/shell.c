@@ -23,6 +23,7 @@ static const struct probe_row {
     {&networks_probe, offsetof(struct shell, networks), BEFORE_INVENTORY},
     {&libvirt_watch_probe, offsetof(struct shell, libvirt_watch), AFTER_INVENTORY},
     {&guests_probe, offsetof(struct shell, guests), AFTER_INVENTORY},
+    {&guest_failures_probe, offsetof(struct shell, guest_failures), AFTER_INVENTORY},
     {&app_checks_probe, offsetof(struct shell, app_checks), AFTER_INVENTORY},
     {&uplinks_probe, offsetof(struct shell, uplinks), AFTER_INVENTORY},
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
@@ -243,6 +244,7 @@ static void init_reporting_modules(struct shell *sh)
     sh->uplinks = (struct uplinks){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
     sh->guests = (struct guests){
         .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+    sh->guest_failures = (struct guest_failures){.proposals = &sh->proposals};
     sh->load = (struct load_watch){.base = &sh->base,
                                    .local = &sh->replica,
                                    .outbox = &sh->outbox,

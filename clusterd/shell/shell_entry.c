@@ -402,6 +402,14 @@ void shell_look(struct shell *sh)
     }
 }
 
+void shell_guest_failed(struct shell *sh, const char *line)
+{
+    if (shell_begin_entry_point(sh)) {
+        guest_failures_add_line(&sh->guest_failures, line);
+        shell_run_pending_work(sh);
+    }
+}
+
 /* ---- the store ---- */
 
 void shell_store_done(struct shell *sh, const struct store_result *r)

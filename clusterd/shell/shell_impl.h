@@ -28,6 +28,7 @@
 #include "shell/cluster/departure.h"
 #include "shell/job/fence_prestart.h"
 #include "shell/job/fence_probe.h"
+#include "shell/vm/guest_failures.h"
 #include "shell/vm/guests.h"
 #include "shell/vm/images.h"
 #include "shell/vm/rescue.h"
@@ -94,6 +95,7 @@ struct shell {
     struct inventory inventory;
     struct libvirt_watch libvirt_watch;
     struct guests guests;
+    struct guest_failures guest_failures;
     struct app_checks app_checks;
     struct uplinks uplinks;
     struct certificates certificates;

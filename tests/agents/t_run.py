@@ -279,7 +279,8 @@ def stop_waits_for_a_memory_dump_and_then_shuts_the_guest_down_cleanly():
 
 @test
 def resume_reboots_a_crashed_guest():
-    """<on_crash>preserve</on_crash> keeps its QEMU for whoever wants to look; the cluster wants it to run."""
+    """<on_crash>preserve</on_crash> keeps its QEMU for whoever wants to look; the cluster wants it to run.
+    It is stopped for a restart, or reset if QEMU has the only copy of an image (D11)."""
     vm = Vm("g1")
     vm.ok(1, "stop", **QUICK_STOP)
     config = f"{VOLUME}/g1/crash.xml"
@@ -294,9 +295,19 @@ def resume_reboots_a_crashed_guest():
     boots = vm.evidence()["boots"]
     host(1).run("virsh", "qemu-monitor-command", "--hmp", vm.name, "o/b 0x505 1")  # as the guest's kernel does
     until("it has crashed", lambda: vm.line(1)[2] == "crashed")
-    vm.ok(1, "resume")
+    host(1).run("mv", vm.disk, f"{vm.disk}.away")
+    try:
+        vm.ok(1, "resume")
+    finally:
+        host(1).run("mv", f"{vm.disk}.away", vm.disk)
     vm.is_at(1)
     expect(vm.booted().evidence()["boots"] == boots + 1)
+
+    host(1).run("virsh", "qemu-monitor-command", "--hmp", vm.name, "o/b 0x505 1")
+    until("it has crashed again", lambda: vm.line(1)[2] == "crashed")
+    vm.fails(1, "resume", "kernel panic", "was stopped")
+    line = vm.line(1, detail="1", ended=f"{vm.uuid} {vm.name}")
+    expect("cause=panicked" in line, line)
 
 
 def restore_with_internal_error(vm):

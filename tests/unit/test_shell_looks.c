@@ -291,6 +291,30 @@ static void a_failed_resume_reports_a_crashed_guest(void **state)
     kit_close(&k);
 }
 
+#define WATCHDOG_RESET  "progress: " UUID " 0 1"
+#define WATCHDOG_DUMPED "progress: " UUID " 5 0"
+
+static void a_guest_that_fails_in_a_loop_is_reported_in_sums(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    shell_guest_failed(k.sh, "progress: " UUID " 99 1");
+    shell_guest_failed(k.sh, "progress: no-such-vm 0 1");
+    for (unsigned i = 0; i < 50; i++) {
+        shell_guest_failed(k.sh, WATCHDOG_RESET);
+        kit_pass(&k, 100);
+    }
+    assert_int_equal(web(&k)->failure.count, GUEST_FAILURE_PROMPT_REPORTS);
+    kit_pass(&k, GUEST_FAILURE_REPORT_MS);
+    assert_int_equal(web(&k)->failure.count, 50);
+    shell_guest_failed(k.sh, WATCHDOG_DUMPED); /* a reset does not wait for the next sum */
+    kit_pass(&k, 100);
+    assert_non_null(kit_find(&k, "reset"));
+    kit_close(&k);
+}
+
 /* Its start has failed, and nobody has seen it run: its host knows of no end, for there was none. */
 static void what_never_ran_has_not_ended(void **state)
 {
@@ -832,6 +856,7 @@ int main(void)
         cmocka_unit_test(a_probe_asks_how_a_vm_ended),
         cmocka_unit_test(a_look_tells_why_a_vm_has_ended),
         cmocka_unit_test(a_failed_resume_reports_a_crashed_guest),
+        cmocka_unit_test(a_guest_that_fails_in_a_loop_is_reported_in_sums),
         cmocka_unit_test(what_never_ran_has_not_ended),
         cmocka_unit_test(what_was_suspended_by_hand_stays_so),
         cmocka_unit_test(no_inventory_is_reported_for_a_vm_with_a_job_on_another_node),

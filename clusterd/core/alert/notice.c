@@ -9,6 +9,7 @@
 #include "core/defaults.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
+#include "core/guest/crash.h"
 #include "core/node/failure.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
@@ -454,6 +455,8 @@ static void fill_vm_notice(const struct apply *a, const struct notice_baseline *
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the guest OS of VM '%s' is hung%s%s", vm->name,
                    a->e->text ? ": " : "", a->e->text ? a->e->text : "");
+    } else if (a->e->kind == EV_GUEST_FAILURE && guest_failure_is_new(a->e, vm)) {
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "%s", b->text);
     } else if (a->e->kind == EV_VM_CONDITION && vm_is_frozen(vm)) {
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' is not responding: %s", vm->name,

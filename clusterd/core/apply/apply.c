@@ -1,4 +1,5 @@
 #include "core/fence/lock_release.h"
+#include "core/guest/crash.h"
 #include "core/network/address.h"
 #include "core/alert/alert.h"
 #include "core/clock_step.h"
@@ -294,6 +295,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_VM_DOWN] = REACH_SUBJECT,
     [EV_VM_READINESS] = REACH_NAMED,
     [EV_VM_GUEST] = REACH_SUBJECT,
+    [EV_GUEST_FAILURE] = REACH_SUBJECT,
     [EV_VM_CONDITION] = REACH_SUBJECT,
     [EV_VM_CHECK] = REACH_SUBJECT,
     [EV_NODE_UPLINKS] = REACH_CLUSTER,
@@ -429,6 +431,7 @@ static int dispatch(struct apply *a)
         [EV_VM_DOWN] = apply_vm_down,
         [EV_VM_READINESS] = apply_vm_readiness,
         [EV_VM_GUEST] = apply_vm_guest,
+        [EV_GUEST_FAILURE] = apply_guest_failure,
         [EV_VM_CONDITION] = apply_vm_condition,
         [EV_VM_CHECK] = apply_app_check_result,
         [EV_NODE_UPLINKS] = apply_node_uplinks,

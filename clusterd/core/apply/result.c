@@ -4,6 +4,7 @@
 #include "core/alert/alert.h"
 #include "core/fence/health.h"
 #include "core/fence/lock_release.h"
+#include "core/guest/crash.h"
 #include "core/node/failure.h"
 #include "core/op/create.h"
 #include "core/storage_move/copy.h"
@@ -356,6 +357,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     store_op_results(a, j);
     lock_wait_record_job_result(a, vm, j);
     last_run_record_job_result(a, vm, j);
+    guest_failure_record_job_result(a, vm, j);
     if (j->kind == JOB_MIGRATE) {
         result_migrate(a, vm, j);
     } else if (j->kind == JOB_SAVE || j->kind == JOB_FINISH_SAVE) {

@@ -5,6 +5,7 @@
 #include "core/age.h"
 #include "core/core.h"
 #include "core/fence/fence.h"
+#include "core/guest/crash.h"
 #include "core/guest/guest.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
@@ -422,6 +423,8 @@ static bool describe_vm_event(const struct state *s, const struct event *e, char
     } else if (e->kind == EV_VM_CONDITION) {
         text_format(out, size, "VM '%s' on node '%s': %s", e->subject, node_name(s, e->node),
                     condition_text(e->num));
+    } else if (e->kind == EV_GUEST_FAILURE) {
+        guest_failure_describe_event(e, node_name(s, e->node), out, size);
     } else if (e->kind == EV_VM_GUEST) {
         text_format(out, size, "the guest %s of VM '%s' %s%s%s", e->num == GUEST_HANGS ? "OS" : "agent",
                     e->subject,

@@ -3,6 +3,7 @@
  * VM has on_hang=reset.
  */
 #include "core/guest/guest.h"
+#include "core/guest/crash.h"
 #include "core/op/op.h"
 
 #include <string.h>
@@ -62,9 +63,20 @@ bool guest_hangs(const struct vm *vm)
            vm->claim[0].obs == OBS_RUNNING;
 }
 
+const char *guest_reset_reason(const struct vm *vm)
+{
+    if (failed_guest_was_resumed(vm)) {
+        return "the guest was resumed after its watchdog had paused it, and counts as crashed";
+    }
+    if (guest_hangs(vm) && vm->set.on_hang == HANG_RESET) {
+        return "the guest agent no longer responds and the guest shows no activity (on_hang=reset)";
+    }
+    return NULL;
+}
+
 bool guest_is_reset(const struct vm *vm)
 {
-    return guest_hangs(vm) && vm->set.on_hang == HANG_RESET && vm->wanted == WANT_RUNNING &&
+    return guest_reset_reason(vm) != NULL && vm->wanted == WANT_RUNNING &&
            vm->restarts < vm->set.restart_limit;
 }
 

@@ -1,5 +1,6 @@
 /* vm.c - the fields of a VM and of its replica (field.h). A VM's settings have their table in options.h. */
 #include "core/codec/codec.h"
+#include "common/guest_failure.h"
 #include "core/op/stop_wait.h"
 #include "core/vm/backup.h"
 #include "core/vm/images.h"
@@ -532,6 +533,12 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, luns.loss.node), .level = LUNS_LEVEL, .range = NODES_MAX + 1},
     {MEMBER(vm, luns.loss.index), .level = LUNS_LEVEL},
     {MEMBER(vm, luns.loss.long_at), .level = LUNS_LEVEL},
+    {MEMBER(vm, failure.time_ms), .level = 11},
+    {MEMBER(vm, failure.kind), .level = 11, .range = GUEST_FAILURES},
+    {MEMBER(vm, failure.count), .level = 11},
+    {MEMBER(vm, failure.unrecovered), .level = 11},
+    {MEMBER(vm, failure.index), .level = 11},
+    {MEMBER(vm, failure.run_ended), .level = 11},
     {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
 };

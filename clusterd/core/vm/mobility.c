@@ -499,10 +499,8 @@ static void without_op(struct decide *d, const struct vm *vm)
         decide_note(d, "the guest is hung; it is reset once guest cluster member '%s' is responsive (G1)",
                     turn_find_member_delaying_reset(vm)->name);
     } else if (guest_is_reset(vm) && !decide_paused(d)) {
-        (void)decide_emit_begin(
-            d, vm, OP_RESET, 0, c->node, c->node,
-            "the guest agent no longer responds and the guest shows no activity (on_hang=reset)");
-    } else if (guest_hangs(vm) && vm->set.on_hang == HANG_RESET && vm->restarts >= vm->set.restart_limit) {
+        (void)decide_emit_begin(d, vm, OP_RESET, 0, c->node, c->node, guest_reset_reason(vm));
+    } else if (guest_reset_reason(vm) != NULL && vm->restarts >= vm->set.restart_limit) {
         decide_note(d,
                     "the guest is hung, but the VM is not reset because it has reached its restart_limit "
                     "(restarts: %u)",

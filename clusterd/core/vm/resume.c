@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "core/guest/crash.h"
 #include "core/op/op.h"
 
 #define FAILED_RESUMES_MAX 30   /* about five minutes, with the delays between the attempts */
@@ -42,6 +43,12 @@ bool decide_note_if_resume_abandoned(struct decide *d, const struct vm *vm)
     return true;
 }
 
+static bool is_crash(const struct state *s, const char *cause)
+{
+    return strcmp(cause, "internal-error") == 0 ||
+           (s->level >= GUEST_FAILURE_LEVEL && cause_is_watchdog_or_panic(cause));
+}
+
 bool resume_handle_crashed_guest(struct apply *a, struct vm *vm, const struct job *j)
 {
     const char *cause = event_get(a->e, "cause");
@@ -49,7 +56,7 @@ bool resume_handle_crashed_guest(struct apply *a, struct vm *vm, const struct jo
     struct op *o = state_op(a->s, j->op);
 
     if (LEGACY_BELOW(a->s, 8) || !stops_failed_guests || a->e->obs != OBS_ABSENT || cause == NULL ||
-        strcmp(cause, "internal-error") != 0 || vm->wanted != WANT_RUNNING) {
+        !is_crash(a->s, cause) || vm->wanted != WANT_RUNNING) {
         return false;
     }
     vm_count_restart(a, vm);

@@ -16,8 +16,9 @@ void resume_reset_failure_counts(struct vm *vm);
 bool resume_is_abandoned(const struct vm *vm);
 /* Like resume_is_abandoned(). If it returns true, it also writes the problem and the remedy to d->note. */
 bool decide_note_if_resume_abandoned(struct decide *d, const struct vm *vm);
-/* If the job found the guest halted by a KVM internal error and stopped the VM, counts that as a crash
- * towards restart_limit. Returns true if this has also finished the job's operation. */
+/* If the job found the guest halted by a KVM internal error, a panic or its watchdog, and stopped the VM,
+ * counts that as a crash towards restart_limit. Returns true if this has also finished the job's operation.
+ */
 bool resume_handle_crashed_guest(struct apply *a, struct vm *vm, const struct job *j);
 
 #endif

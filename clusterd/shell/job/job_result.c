@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/guest_failure.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
 #include "shell/run/agent_output.h"
@@ -154,7 +155,8 @@ static bool stop_cause_is_relevant_to_job(const struct job *job, const struct li
     bool can_stop_vm = job->kind == JOB_SAVE || job->kind == JOB_FINISH_SAVE || job->kind == JOB_RESUME ||
                        job->kind == JOB_START || job->kind == JOB_HAND_OVER;
 
-    return !can_stop_vm || strcmp(stopped_vm->cause, "internal-error") == 0 || stopped_vm->shut_down;
+    return !can_stop_vm || strcmp(stopped_vm->cause, "internal-error") == 0 ||
+           cause_is_watchdog_or_panic(stopped_vm->cause) || stopped_vm->shut_down;
 }
 
 /* Returns true if an incoming VM never arrived: it was never seen running here, and the host knows no
