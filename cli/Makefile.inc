@@ -154,6 +154,7 @@ libcli_a_SOURCES = \
 	cli/validate/judge_certificates.c \
 	cli/validate/judge_clocks.c \
 	cli/validate/judge_cluster.c \
+	cli/validate/judge_guest_luns.c \
 	cli/validate/judge_libvirt.c \
 	cli/validate/judge_memory.c \
 	cli/validate/judge_dns.c \

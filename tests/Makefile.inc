@@ -2,6 +2,7 @@ EXTRA_DIST += tests/lint tests/lint.old tests/dialect.old tests/on tests/package
 EXTRA_DIST += tests/long tests/record tests/release tests/results.md
 EXTRA_DIST += tests/nfs/cases.sh tests/nfs/guest.sh tests/nfs/machine.sh tests/nfs/run \
 	tests/drbd/guest.sh tests/drbd/run tests/reservations/guest.sh tests/reservations/run \
+	tests/guest-luns/guest.sh tests/guest-luns/run \
 	tests/luns/guest.sh tests/luns/run tests/vlan/guest.sh tests/vlan/run
 EXTRA_DIST += tests/changed tests/dialect tests/tarball tests/hints.py tests/hints.txt tests/requirements.md
 TESTS += tests/dialect tests/documents tests/example tests/hints.py tests/includes tests/levels tests/protocol

@@ -13,6 +13,11 @@ agents_host_host_SOURCES = \
 	agents/host/drill_canary.c \
 	agents/host/drill_guest.c \
 	agents/host/drill_host.c \
+	agents/host/guest_luns.c agents/host/guest_luns.h \
+	agents/host/guest_luns_devices.c \
+	agents/host/guest_luns_lvm.c \
+	agents/host/guest_luns_text.c \
+	agents/host/guest_luns_udev.c \
 	agents/host/host.c agents/host/host.h \
 	agents/host/inspect.c \
 	agents/host/inspect_available.c \

@@ -14,6 +14,7 @@
 #include "common/rc.h"
 #include "host/creation.h"
 #include "host/drill.h"
+#include "host/guest_luns.h"
 #include "host/luns.h"
 #include "host/paths.h"
 #include "host/storage.h"
@@ -64,6 +65,8 @@ static const struct {
     {"vlans", vlan_apply_all},
     {"check-paths", paths_check},
     {"repair-paths", paths_repair},
+    {"guest-luns", guest_luns_update},
+    {"guest-luns-initramfs", guest_luns_rebuild_initramfs},
     {"create", creation_run_job},
     {"power-off", power_off_this_host},
     {"stop-vms", local_stop_vms},

@@ -27,6 +27,7 @@
 #include "common/clock.h"
 #include "common/mount_table.h"
 #include "common/rc.h"
+#include "host/guest_luns.h"
 #include "host/host.h"
 #include "host/read.h"
 #include "host/storage.h"
@@ -319,6 +320,7 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
         }
         start_mount_inspection(&l[i]);
     }
+    guest_luns_inspect(facts);
     for (size_t i = 0; i < n; i++) {
         collect_mount_inspection_result(&l[i]);
     }

@@ -10,6 +10,7 @@
 #include "base/program.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
+#include "host/guest_luns.h"
 #include "host/read.h"
 
 #define PROGRAM_S 20
@@ -128,7 +129,8 @@ int storage_run_check(void)
     storage_find_servers("", r.expected, &report);
     printf("serves: %u\n", report.serves);
     printf("servers: %s\n", report.servers);
-    (void)fflush(stdout); /* clusterd needs these two even if the rest hangs */
+    guest_luns_print_problem();
+    (void)fflush(stdout); /* clusterd needs these even if the rest hangs */
     if ((report.serves & SERVES_DRBD) != 0) {
         ask_drbd(&report);
     }

@@ -32,6 +32,9 @@ static bool is_expected_warning(const char *topic, struct json_object *test)
     if (json_object_get_boolean(get_json(test, "depends_on_load"))) {
         return true;
     }
+    if (strcmp(get_text(test, "test"), "guest LUNs") == 0) {
+        return true; /* LEGACY: 1.2 lacks this test, so an upgrade would seem to cause its warnings */
+    }
     for (size_t i = 0; i < sizeof tests / sizeof *tests; i++) {
         if (strcmp(topic, "system") == 0 && strcmp(get_text(test, "test"), tests[i]) == 0) {
             return strcmp(get_text(test, "result"), "warning") == 0;

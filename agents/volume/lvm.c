@@ -40,17 +40,26 @@ static void reject_map(void *ctx, const char *name)
     g_string_append_printf(config, "%s\"r|^/dev/%s$|\"", config->len == 0 ? "devices/filter=[" : ",", name);
 }
 
-/* The option would replace the host's own filter, and so expose devices that the host hides. */
-static bool host_has_own_filter(void)
+/* The option replaces the host's `filter`, whose devices must stay hidden. Returns false if that is unknown.
+ */
+static bool append_host_filter(GString *config)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     const char *const args[] = {"lvmconfig", "--typeconfig", "diff", NULL};
+    const int rc = program_capture_output(args, &said, NULL);
+    const char *first, *last;
 
-    if (program_capture_output(args, &said, NULL) != RC_OK) {
-        return true;
-    }
     buf_u8(&said, 0);
-    return said.failed || strstr((const char *)said.data, "\tfilter=") != NULL;
+    if (rc != RC_OK || said.failed) {
+        return false;
+    }
+    first = strstr((const char *)said.data, "\tfilter=");
+    last = first != NULL ? memrchr(first, '"', strcspn(first, "\n")) : NULL;
+    if (last != NULL) {
+        first = strchr(first, '"');
+        g_string_append_printf(config, ",%.*s", (int)(last + 1 - first), first);
+    }
+    return true;
 }
 
 char *lvm_config_without_dead_maps(void)
@@ -59,7 +68,7 @@ char *lvm_config_without_dead_maps(void)
     bool is_needed;
 
     block_for_each_map_without_path("/sys", reject_map, config);
-    is_needed = config->len > 0 && !host_has_own_filter();
+    is_needed = config->len > 0 && append_host_filter(config);
     return g_string_free(g_string_append_c(config, ']'), !is_needed);
 }
 

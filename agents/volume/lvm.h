@@ -32,7 +32,7 @@ const char *lvm_group_name(const char *path);
 int lvm_group_read(const char *name, struct lvm_group *out, struct err *e);
 void lvm_group_fini(struct lvm_group *g);
 /* LVM reads every device, and hangs on a multipath map that queues I/O. Returns an argument for --config that
- * hides the maps without a path, or NULL if there are none or the host sets `filter`. Use g_free(). */
+ * hides the maps without a path, or NULL if there are none. Use g_free(). */
 char *lvm_config_without_dead_maps(void);
 /* Whether a volume of the cluster uses the group on this host. */
 bool lvm_group_is_managed(const char *name);

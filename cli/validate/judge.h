@@ -66,6 +66,8 @@ bool judge_is_storage_or_migration_net(const struct inspection *in, const char *
 void judge_network_roles(const struct inspection *in, struct findings *f);
 /* Checks that a host can resolve the names that recovery needs without DNS, as part of the topic `names`. */
 void judge_dependence_on_dns(const struct inspection *in, const struct inspected *host, struct findings *f);
+/* Checks a host's filter for the LUNs of VMs, as part of the topic `volumes`. */
+void judge_guest_luns(const struct inspected *host, struct findings *f);
 /* Checks the locks of one mount on one host, as part of the topic `volumes`. Returns true if they are fine.
  */
 bool judge_mount_locks(const struct inspection *in, const char *host, const char *test_name,

@@ -494,6 +494,7 @@ void judge_volumes(const struct inspection *in, struct findings *f)
         check_multipath_queueing(in, &in->host[i], f);
         check_volume_sources_on_host(in, &in->host[i], f);
         check_fstab_nfs_entries(&in->host[i], f);
+        judge_guest_luns(&in->host[i], f);
     }
     if (n == 0 && known > 1 && out_length(in->volumes) == 0) {
         findings_add(

@@ -570,6 +570,8 @@ struct result_row {
     X(needed, .to = TO_STORAGE)                                                                              \
     X(outdated, .to = TO_STORAGE)                                                                            \
     X(has_witness, .to = TO_STORAGE)                                                                         \
+    X(guest_lun, .to = TO_STORAGE, .level = 11)                                                              \
+    X(guest_lun_remedy, .to = TO_STORAGE, .level = 11)                                                       \
     /* Results of `host luns`, which also prints `vm` (core/volume/luns.h). */                               \
     X(lun, .to = TO_LUNS)                                                                                    \
     X(reachable, .to = TO_LUNS)                                                                              \

@@ -45,6 +45,8 @@ struct host_storage {
     uint32_t noout;                                    /* enum noout_flag */
     char servers[64];                                  /* for people: "Ceph, an NFS server" */
     char finding[STORAGE_FINDINGS][STORAGE_TEXT_SIZE]; /* the cause; empty: it does not apply */
+    /* Level 11: a problem with a LUN that a VM uses, such as the guest's LVM being active on this host. */
+    char guest_lun[STORAGE_TEXT_SIZE], guest_lun_remedy[STORAGE_TEXT_SIZE];
 };
 
 #endif

@@ -111,6 +111,7 @@ enum severity {
     X(STORAGE_NEARLY_FULL, "storage-nearly-full", RISK) \
     X(STORAGE_UNKNOWN, "storage-health-unknown", RISK) \
     X(STORAGE_NOOUT_LEFT, "storage-noout-left", RISK) \
+    X(GUEST_LUN_EXPOSED, "guest-lun-exposed", RISK) /* to a host's LVM or RAID */ \
     /* VMs. */ \
     X(ROOM_CAN_BE_MADE, "room-can-be-made", DOWN) /* with make_room=ask, a plan waits for approval (L3) */ \
     X(VM_NOT_RUNNING, "vm-not-running", DOWN) \

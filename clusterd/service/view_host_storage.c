@@ -45,12 +45,25 @@ static void report_remaining_noout(const struct view *v, struct json_object *lis
     }
 }
 
+static void report_guest_luns(const struct view *v, struct json_object *list)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(v->s, id);
+
+        if (n != NULL && n->state == NODE_ONLINE && n->storage.report.guest_lun[0] != '\0') {
+            view_put_problem(list, PROBLEM_GUEST_LUN_EXPOSED, n->name, n->storage.report.guest_lun_remedy,
+                             "node '%s' can damage a guest's data: %s", n->name, n->storage.report.guest_lun);
+        }
+    }
+}
+
 void view_storage_problems(const struct view *v, struct json_object *list)
 {
     const struct node *server = storage_first_reporter(v->s, STORAGE_HAS_WITNESS);
 
     report_health(v, list);
     report_remaining_noout(v, list);
+    report_guest_luns(v, list);
     if (server != NULL && v->s->witness.index != 0) {
         view_put_problem(list, PROBLEM_WITNESS_ON_NODES, server->name,
                          "move the witness to storage that no node serves: clusterctl quorum witness remove; "

@@ -42,6 +42,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/host/bridges.c clusterd/shell/host/bridges.h \
 	clusterd/shell/host/route_tests.c clusterd/shell/host/route_tests.h \
 	clusterd/shell/host/certificates.c clusterd/shell/host/certificates.h \
+	clusterd/shell/host/guest_luns.c clusterd/shell/host/guest_luns.h \
 	clusterd/shell/host/load.c clusterd/shell/host/load.h \
 	clusterd/shell/host/load_counters.c clusterd/shell/host/load_counters.h \
 	clusterd/shell/host/networks.c clusterd/shell/host/networks.h \

@@ -31,6 +31,7 @@ static const struct probe_row {
     {&lun_watch_probe, offsetof(struct shell, lun_watch), AFTER_INVENTORY},
     {&storage_watch_probe, offsetof(struct shell, storage_watch), AFTER_INVENTORY},
     {&key_paths_probe, offsetof(struct shell, key_paths), AFTER_INVENTORY},
+    {&guest_luns_probe, offsetof(struct shell, guest_luns), AFTER_INVENTORY},
     {&processors_probe, offsetof(struct shell, processors), AFTER_INVENTORY},
     {&start_tests_probe, offsetof(struct shell, start_tests), AFTER_INVENTORY},
     {&load_probe, offsetof(struct shell, load), AFTER_INVENTORY},
@@ -263,6 +264,8 @@ static void init_reporting_modules(struct shell *sh)
     sh->lun_watch = (struct lun_watch){.proposals = &sh->proposals, .runs = &sh->runs, .places = &sh->places};
     sh->storage_watch = (struct storage_watch){
         .proposals = &sh->proposals, .runs = &sh->runs, .due_ms = sh->base.now + STORAGE_FIRST_MS};
+    sh->guest_luns = (struct guest_luns){
+        .runs = &sh->runs, .storage = &sh->storage_watch, .due_ms = sh->base.now + STORAGE_FIRST_MS};
     sh->start_tests =
         (struct start_tests){.proposals = &sh->proposals, .runs = &sh->runs, .started_ms = sh->base.now};
     sh->processors = (struct processors){.base = &sh->base,

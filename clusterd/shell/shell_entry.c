@@ -300,6 +300,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_STORAGE:
     case RUN_PATH_CHECK:
     case RUN_LUNS:
+    case RUN_GUEST_LUNS:
     case RUN_LIBVIRT:
     case RUN_PROCESSORS:
     case RUN_START_TEST:

@@ -37,6 +37,7 @@
 #include "shell/job/jobs.h"
 #include "shell/job/key_paths.h"
 #include "shell/vm/libvirt_watch.h"
+#include "shell/host/guest_luns.h"
 #include "shell/host/load.h"
 #include "shell/cluster/members.h"
 #include "shell/cluster/power_off.h"
@@ -103,6 +104,7 @@ struct shell {
     struct storage_watch storage_watch;
     struct key_paths key_paths;
     struct lun_watch lun_watch;
+    struct guest_luns guest_luns;
     struct vlans vlans;
     struct details details;
     struct lock_watch lock_watch;

@@ -159,6 +159,16 @@ tests_fuzz_fuzz_host_storage_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_host_storage_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_host_storage_LDADD = libcommon.a $(JSON_LIBS)
 
+check_PROGRAMS += tests/agents/test_guest_luns
+tests_agents_test_guest_luns_SOURCES = tests/agents/test_guest_luns.c agents/host/guest_luns_text.c
+tests_agents_test_guest_luns_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_agents_test_guest_luns_LDADD = $(CMOCKA_LIBS)
+
+noinst_PROGRAMS += tests/fuzz/fuzz_guest_luns
+tests_fuzz_fuzz_guest_luns_SOURCES = tests/fuzz/fuzz_guest_luns.c agents/host/guest_luns_text.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_guest_luns_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_guest_luns_LDFLAGS = $(FUZZ_FLAGS)
+
 check_PROGRAMS += tests/agents/test_reboot
 tests_agents_test_reboot_SOURCES = tests/agents/test_reboot.c agents/host/update_reboot.c
 tests_agents_test_reboot_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)

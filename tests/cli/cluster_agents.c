@@ -303,6 +303,20 @@ static void say_paths(const struct agent *a, GString *out)
     g_string_append(out, script.paths[a->host->id]);
 }
 
+/* The LUN named "held" has a problem, whose text is the request. */
+static void say_guest_luns(const struct agent *a, GString *out)
+{
+    char *storage = script.storage[a->host->id];
+
+    if (strstr(a->xml, "/held\n") != NULL) {
+        g_string_append(out, g_strdelimit(a->xml, "\n", ';'));
+        (void)snprintf(storage, sizeof script.storage[0], "guest_lun: %s\nguest_lun_remedy: release it\n",
+                       a->xml);
+    } else if (g_str_has_prefix(storage, "guest_lun: ")) {
+        storage[0] = '\0';
+    }
+}
+
 static void say_vlans(const struct agent *a, GString *out)
 {
     for (const char *line = a->xml; *line != '\0'; line = strchr(line, '\n') + 1) {
@@ -369,6 +383,7 @@ static const struct action {
     {"certificates", say_no_trouble, true},
     {"check-paths", say_paths, true},
     {"details", say_nothing, true},
+    {"guest-luns", say_guest_luns, true},
     {"images", say_no_trouble, true},
     {"inventory", inventory, true},
     {"load", say_load, true},
@@ -518,9 +533,7 @@ int begin_agent(void *self, const struct run_spec *spec)
     a->host = self;
     a->id = spec->id;
     a->fence = spec->fence;
-    a->xml = g_strdup(strcmp(spec->action, "vlans") == 0 || strcmp(spec->action, "luns") == 0 ? spec->request
-                      : spec->xml != NULL                                                     ? spec->xml
-                                                                                              : "");
+    a->xml = g_strdup(spec->request != NULL ? spec->request : spec->xml != NULL ? spec->xml : "");
     a->paths = g_strdup(spec->paths);
     (void)snprintf(a->name, sizeof a->name, "%s", spec->agent);
     (void)snprintf(a->action, sizeof a->action, "%s", spec->action);

@@ -305,6 +305,24 @@ static void test_validate_warns_of_images_that_other_users_can_read(void **state
     judged_fini(&j);
 }
 
+static void test_validate_gives_the_setting_if_a_hosts_lvm_filter_is_in_the_way(void **state)
+{
+    struct judged j;
+
+    (void)state;
+    judged_init(
+        &j,
+        "{'node1': {'volumes': {'guest_luns': {'count': 2, 'problems': []}}}, 'node2': {'volumes': {}},"
+        " 'node3': {'volumes': {'guest_luns': {'problems': [{'seen': 'own', 'remedy': 'set'}]}}}}",
+        NULL, judge_volumes);
+    assert_string_equal(judged_seen(&j, PASSED, "node1", "guest LUNs"),
+                        "LUNs that are filtered from the host's LVM and RAID: 2");
+    assert_null(judged_seen(&j, PASSED, "node2", "guest LUNs"));
+    assert_null(judged_seen(&j, PASSED, "node3", "guest LUNs"));
+    assert_string_equal(judged_remedy(&j, WARNING, "node3", "guest LUNs"), "set");
+    judged_fini(&j);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -321,6 +339,7 @@ int main(void)
         cmocka_unit_test(test_validate_fails_if_two_hosts_have_the_same_nfs_client_name),
         cmocka_unit_test(test_validate_warns_before_setup_if_the_hosts_have_no_shared_storage),
         cmocka_unit_test(test_validate_warns_if_shutdown_would_unmount_storage_before_the_node_drains),
+        cmocka_unit_test(test_validate_gives_the_setting_if_a_hosts_lvm_filter_is_in_the_way),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -112,6 +112,7 @@ dmsetup resume lun5
 expect "until it returns" "$(check /dev/mapper/lun5) stuck $(stuck)" "lun5 reachable: " 'stuck 0$'
 
 echo 'activation {udev_sync=0 udev_rules=0 monitoring=0} devices {global_filter=["r|^/dev/sd|"]}' >/etc/lvm/lvmlocal.conf
+echo 'devices {filter=["r|^/dev/disk/clusterd-guest/|"]}' >>/etc/lvm/lvmlocal.conf
 lvm vgcreate -q vg /dev/mapper/lun10 /dev/mapper/lun11 >/dev/null
 lvm lvcreate -qq -an -Zn -l1 -n first vg /dev/mapper/lun10
 lvm lvcreate -qq -an -Zn -l1 -n second vg /dev/mapper/lun11
@@ -125,6 +126,7 @@ expect "an active one" "$(check /dev/vg/both)" "both reachable: $wwn $wwn\$"
 
 set_paths 12 fail
 rm -f /run/lvm/hints # as after any change of the host's devices
+expect "the host's filter is kept" "$(SharedVolume lvm-config)" '"r|^/dev/dm-.*,"r|^/dev/disk/clusterd-guest/|"]$'
 expect "an unused LUN does not block the group" "$(timed volume /dev/vg)" "exit 0" prompt
 expect "or the start of a VM" "$(timed hook prepare begin /dev/vg/second; ls /dev/vg)" "exit 0" prompt second
 expect "or its stop" "$(timed hook release end /dev/vg/second; ls /dev/vg)" "exit 0" prompt '!second'

@@ -57,6 +57,8 @@ PARTS = [
     ("drbd", 2, [*PRODUCT, *NO_DOCS, "tests/drbd", "tests/nfs/machine.sh"], "tests/drbd/run"),
     ("reservations", 3, [*PRODUCT, *NO_DOCS, "tests/reservations", "tests/nfs/machine.sh"], "tests/reservations/run"),
     ("luns", 2, [*PRODUCT, *NO_DOCS, "tests/luns", "tests/nfs/machine.sh"], "tests/luns/run"),
+    ("guest-luns", 3, [*PRODUCT, *NO_DOCS, "debian/clusterd.postrm", "tests/guest-luns", "tests/nfs/machine.sh"],
+     "tests/guest-luns/run"),
     ("vlan", 1, [*PRODUCT, *NO_DOCS, "tests/vlan", "tests/nfs/machine.sh"], "tests/vlan/run"),
     ("cockpit", 3, [*LAB, "tests/cockpit", "tests/cli", *with_imports("tests/cockpit/t_console.py", LAB_MODULES)],
      "tests/cockpit/run"),

@@ -391,6 +391,12 @@ static void certificates(struct agent *a)
     }
 }
 
+/* No simulated host has LVM or RAID. */
+static void guest_luns(struct agent *a)
+{
+    (void)a;
+}
+
 /* N10: no simulated host serves storage. */
 static void host_storage(struct agent *a)
 {
@@ -575,6 +581,7 @@ const struct action acts[ACTS] = {
     [ACT_CHECK_PATHS] = {"host", "check-paths", 5, 40, false, paths_check},
     [ACT_REPAIR_PATHS] = {"host", "repair-paths", 5, 100, false, paths_repair},
     [ACT_LUNS] = {"host", "luns", 5, 400, false, luns_check},
+    [ACT_GUEST_LUNS] = {"host", "guest-luns", 5, 40, false, guest_luns},
     [ACT_CHECK_LIBVIRTD] = {"host", "check-libvirtd", 5, 400, false, check_libvirtd},
     [ACT_RESTART_LIBVIRTD] = {"host", "restart-libvirtd", 5, 1000, false, check_libvirtd},
     [ACT_LOAD] = {"VirtualMachine", "load", 5, 40, false, load_counters},

@@ -354,6 +354,7 @@ static void tell_needs(struct kit *k)
         } else if (!k->run[i].over &&
                    (strcmp(k->run[i].action, "processors") == 0 || strcmp(k->run[i].action, "images") == 0 ||
                     (strcmp(k->run[i].action, "load") == 0 && !k->holds_load) ||
+                    strcmp(k->run[i].action, "guest-luns") == 0 ||
                     strcmp(k->run[i].action, "certificates") == 0 ||
                     strcmp(k->run[i].action, "storage") == 0)) {
             k->run[i].over = true;

@@ -67,6 +67,20 @@ node_set vm_hosts_silent(const struct state *s, const struct vm *vm)
     return silent;
 }
 
+uint64_t vm_confirmed_host_files(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    if (vm->files == NULL || !node_has_expected_host_files(vm, node)) {
+        return 0;
+    }
+    for (node_set silent = vm->files_ran == 0 ? vm_hosts_silent(s, vm) : 0; silent != 0;
+         silent &= silent - 1) {
+        if (s->node[node_set_first(silent)].state == NODE_ONLINE) {
+            return 0; /* its report could disagree */
+        }
+    }
+    return vm->files[node];
+}
+
 /* Returns true, with the reason, if the node reports a different block device than the one the VM uses.
  * The same device name can mean different disks on different hosts, unless the storage or LVM provides an
  * identity. The texts must use the WORDING() macro, because volume_drain_record_vm_refusal() stores them

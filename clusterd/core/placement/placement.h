@@ -12,6 +12,8 @@ unsigned place_group(struct vm *vm, struct vm *out[RULE_VMS_MAX]);
 /* The possible owners of the VM; all when no rule names them. The preferred ones; 0 when none. */
 node_set place_possible(const struct vm *vm);
 node_set place_preferred(const struct vm *vm);
+/* D1: returns the node's checksum of the VM's devices if they are known to be the right ones, or else 0. */
+uint64_t vm_confirmed_host_files(const struct state *s, const struct vm *vm, uint32_t node);
 
 static inline node_set avoid_if_possible(node_set nodes, node_set avoid)
 {

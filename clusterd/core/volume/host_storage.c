@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define GUEST_LUN_LEVEL 11
+
 static const char *const finding_keys[STORAGE_FINDINGS] = {
     [STORAGE_STOPPED] = "io_stopped",      [STORAGE_DEGRADED] = "degraded",
     [STORAGE_NEARLY_FULL] = "nearly_full", [STORAGE_UNKNOWN] = "unknown_health",
@@ -22,6 +24,8 @@ bool storage_read_report(const struct event *e, struct host_storage *out)
     out->noout = (uint32_t)noout;
     out->tolerance = serves != 0 ? (uint32_t)tolerance : 0;
     text_copy(out->servers, sizeof out->servers, event_get(e, "servers"));
+    text_copy(out->guest_lun, sizeof out->guest_lun, event_get(e, "guest_lun"));
+    text_copy(out->guest_lun_remedy, sizeof out->guest_lun_remedy, event_get(e, "guest_lun_remedy"));
     for (unsigned i = 0; i < STORAGE_FINDINGS; i++) {
         text_copy(out->finding[i], sizeof out->finding[i], event_get(e, finding_keys[i]));
     }
@@ -46,6 +50,8 @@ bool storage_report_is_news(const struct state *s, const struct node *n, const s
     }
     return known->serves != report->serves || known->tolerance != report->tolerance ||
            known->noout != report->noout || strcmp(known->servers, report->servers) != 0 ||
+           strcmp(known->guest_lun, report->guest_lun) != 0 ||
+           strcmp(known->guest_lun_remedy, report->guest_lun_remedy) != 0 ||
            n->storage.owns_noout != owns_noout_after(s, n, report);
 }
 
@@ -58,6 +64,9 @@ int apply_node_storage(struct apply *a)
     if (n == NULL || e->node != e->origin || e->index >= a->index || !storage_read_report(e, &report)) {
         return reject(a, RC_BAD_INPUT, "an invalid report about the storage of node %u is ignored", e->node);
     }
+    if (a->s->level < GUEST_LUN_LEVEL) {
+        report.guest_lun[0] = report.guest_lun_remedy[0] = '\0';
+    }
     n->storage.owns_noout = owns_noout_after(a->s, n, &report);
     n->storage.report = report;
     n->storage.checked = e->index;
@@ -67,9 +76,10 @@ int apply_node_storage(struct apply *a)
 void storage_describe_report(const struct event *e, const char *node, char *out, size_t size)
 {
     struct host_storage report;
-    const char *text = "no problem";
+    const char *text;
 
     (void)storage_read_report(e, &report);
+    text = report.guest_lun[0] != '\0' ? report.guest_lun : "no problem";
     for (unsigned i = STORAGE_FINDINGS; i-- > 0;) {
         text = report.finding[i][0] != '\0' ? report.finding[i] : text;
     }

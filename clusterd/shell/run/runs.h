@@ -43,6 +43,7 @@ enum run_purpose {
     RUN_ROUTE_TEST,   /* tests whether a live migration could reach another node */
     RUN_STORAGE,      /* checks the storage that this host serves or uses (N10) */
     RUN_LUNS,         /* checks this host's access to the LUNs of VMs (D7, D8) */
+    RUN_GUEST_LUNS,   /* keeps this host's LVM and mdadm away from the VMs' LUNs */
     RUN_LIBVIRT,      /* diagnoses an unresponsive libvirtd, and may restart it (N6) */
     RUN_PROCESSORS,   /* reads the CPU features that this host offers and that VMs use */
     RUN_START_TEST,   /* tests whether this host can start a VM, or whether its software has changed */
