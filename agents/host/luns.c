@@ -27,6 +27,7 @@
 #include "common/file_io.h"
 #include "common/rc.h"
 #include "volume/block_paths.h"
+#include "volume/drbd.h"
 #include "volume/lvm.h"
 
 #define LOCK_DIR     "/run/clusterd/luns"
@@ -170,7 +171,7 @@ static int read_first_block(void)
     }
     fd = open(check.lun->path, O_RDONLY | O_DIRECT | O_CLOEXEC);
     if (fd < 0) {
-        return errno == EMEDIUMTYPE ? READ_OK : errno; /* a DRBD secondary cannot be opened */
+        return errno;
     }
     errno = EIO; /* for a short read */
     return pread(fd, block, BLOCK, 0) == BLOCK ? READ_OK : errno;
@@ -199,6 +200,12 @@ static void end_read(struct lun *lun)
 
 static void begin_read(struct lun *lun)
 {
+    if (major(lun->dev) == DRBD_MAJOR) {
+        /* An open device keeps DRBD from changing roles, as in a failover. Its state is checked as a host
+         * resource (D6). */
+        lun->is_readable = true;
+        return;
+    }
     lun->error = block_why_lun_has_no_path("/sys", lun->dev);
     check.lun = lun;
     lun->is_reading = lun->error == NULL && bounded_begin(&lun->child, read_first_block, READ_S * 1000);

@@ -13,7 +13,6 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 
-#define DRBD_MAJOR    147
 #define ADDRESSES_MAX 32
 #define WORD_SIZE     136 /* a resource name has up to 127 characters */
 

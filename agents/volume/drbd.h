@@ -13,6 +13,8 @@
 #include "common/err.h"
 #include "volume/disk_id.h"
 
+#define DRBD_MAJOR 147
+
 /*
  * Finds the device with this minor number in the output of `drbdsetup show` (DRBD 8.4 or 9). Returns false
  * if the device is not listed. `id` receives the resource name, the volume number and the replication
