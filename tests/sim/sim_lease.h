@@ -24,7 +24,8 @@ void luns_setup(struct event *e);
 void luns_add_disk(int vm);
 /* Plays `host luns`. */
 void luns_check(struct agent *a);
-/* Whether the VM's QEMU on that host has a LUN that the fence device does not list. */
+/* Whether the VM has run on that host with a LUN that it still uses, and that the fence device does not list.
+ */
 bool luns_escape_fence(const struct vm_world *w, int host);
 
 /* ---- sim_san.c ---- */

@@ -64,8 +64,9 @@ void luns_check(struct agent *a)
 
 bool luns_escape_fence(const struct vm_world *w, int host)
 {
-    for (unsigned d = 0; d < w->disks && w->q[host] != Q_NONE; d++) {
-        if (has_prefix(w->files[w->image[host].of[d]].path, UNLISTED)) {
+    for (unsigned d = 0; d < w->disks; d++) {
+        if (w->image[host].of[d] == w->last.of[d] &&
+            has_prefix(w->files[w->image[host].of[d]].path, UNLISTED)) {
             return true;
         }
     }

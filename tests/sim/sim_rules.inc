@@ -69,7 +69,7 @@
 {"op-begin rejected: VM _ does not exist", true},
 {"op-begin rejected: * (D#)", true},
 {"op-end operation: the migration is no longer needed, * (D#)|op-end operation: fencing is no longer needed * (D#)", true},
-{"job migrate: node _ has lost access to volume _* (D#)*|job migrate: a live migration is needed * (D#)*", true},
+{"job migrate: node _ has lost access to * (D#)*|job migrate: a live migration is needed * (D#)*", true},
 {"deadline: libvirt timer expired (time for a hung libvirtd to recover)", true},
 {"deadline rejected: the timer is obsolete, because libvirtd's state or libvirt_fence_ms has changed", true},
 {"op-begin fence: * (N#)", true},

@@ -96,7 +96,7 @@ static bool has_agent(const struct host *h, int vm)
     return false;
 }
 
-static void check_takeover(const struct host *h, int vm)
+static void check_takeover(const struct host *h, int vm, bool is_due)
 {
     struct vm_world *w = &sim.vm[vm];
 
@@ -104,10 +104,13 @@ static void check_takeover(const struct host *h, int vm)
     trace("%s: %s is taken over after a disk fence", h->name, w->name);
     w->lost &= ~NODE_BIT(h->id + 1);
     w->in_kernel &= ~NODE_BIT(h->id + 1);
+    if (is_due && !w->lied && luns_escape_fence(w, h->id)) {
+        fail("D7: %s is taken from %s, which can still write to one of its LUNs", w->name, h->name);
+    }
     if (w->lied || (w->q[h->id] == Q_NONE && !has_agent(h, vm))) {
         return;
     }
-    if (h->has_key || luns_escape_fence(w, h->id)) {
+    if (h->has_key) {
         fail("D7: %s is taken from %s, which can still write", w->name, h->name);
     } else if (w->q[h->id] != Q_NONE && check_could_stop(h, vm)) {
         fail("D7: %s is taken from %s, where it is still %s", w->name, h->name, q_name(w->q[h->id]));
@@ -128,7 +131,7 @@ void san_check_takeovers(const struct state *st)
             uint32_t node = node_set_first(released);
 
             if (st->node[node].state == NODE_UNCLEAN) {
-                check_takeover(&sim.hosts[node - 1], i);
+                check_takeover(&sim.hosts[node - 1], i, st->node[node].ended);
             }
         }
     }
