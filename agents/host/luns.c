@@ -235,11 +235,23 @@ static void print_result(const struct disk *disk, const char *key, const char *v
     printf("vm: %s\nlun: %s\n%s: %s\n", disk->vm, disk->path, key, value);
 }
 
+static void print_reachable_disk(const struct disk *disk)
+{
+    dev_t *devs = g_new(dev_t, disk->luns->len);
+    char names[LUN_NAMES_SIZE];
+
+    for (unsigned i = 0; i < disk->luns->len; i++) {
+        devs[i] = ((const struct lun *)disk->luns->pdata[i])->dev;
+    }
+    print_result(disk, "reachable",
+                 luns_list_under_devices("/sys", devs, disk->luns->len, names, sizeof names) ? names : "-");
+    g_free(devs);
+}
+
 static void print_disk(const struct disk *disk)
 {
-    g_autofree dev_t *devs = g_new(dev_t, disk->luns->len);
     bool is_readable = disk->luns->len > 0;
-    char text[LUN_NAMES_SIZE];
+    char text[512];
 
     if (disk->is_absent) {
         print_result(disk, "absent", "the device does not exist");
@@ -258,11 +270,9 @@ static void print_disk(const struct disk *disk)
             return;
         }
         is_readable &= lun->is_readable;
-        devs[i] = lun->dev;
     }
     if (is_readable) {
-        print_result(disk, "reachable",
-                     luns_list_under_devices("/sys", devs, disk->luns->len, text, sizeof text) ? text : "-");
+        print_reachable_disk(disk);
     }
 }
 

@@ -103,7 +103,11 @@ bool multipath_status_has_active_path(const char *status)
 static bool map_has_no_active_path(dev_t dev)
 {
     AUTO_CLOSE int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
-    g_autofree struct dm_ioctl *io = g_malloc0(STATUS_SIZE + 1);
+    union {
+        struct dm_ioctl header;
+        char bytes[STATUS_SIZE + 1];
+    } reply = {.bytes = ""};
+    struct dm_ioctl *io = &reply.header;
     const struct dm_target_spec *target;
 
     *io = (struct dm_ioctl){.version = {DM_VERSION_MAJOR},
@@ -115,7 +119,7 @@ static bool map_has_no_active_path(dev_t dev)
         io->target_count != 1) {
         return false;
     }
-    target = (const void *)((const char *)io + io->data_start);
+    target = (const void *)(reply.bytes + io->data_start);
     return strcmp(target->target_type, "multipath") == 0 &&
            !multipath_status_has_active_path((const char *)(target + 1));
 }

@@ -51,9 +51,9 @@ set_paths() { # LUN fail|reinstate
     done
 }
 
-load_map() { # create|reload LUN ARGUMENT...
-    dmsetup "$1" "lun$2" --table \
-        "0 32768 multipath 1 queue_if_no_path 0 1 1 round-robin 0 2 1 $(path_of 1 "$2") 1 $(path_of 2 "$2") 1" $3
+create_map() { # LUN
+    dmsetup create "lun$1" "--uuid=mpath-$1" --table \
+        "0 32768 multipath 1 queue_if_no_path 0 1 1 round-robin 0 2 1 $(path_of 1 "$1") 1 $(path_of 2 "$1") 1"
 }
 
 hostname node1
@@ -74,7 +74,7 @@ for lun in $(seq 0 $LUNS); do
     map 2 "$lun"
 done
 sleep 2
-for lun in $(seq $LUNS); do load_map create "$lun" "--uuid=mpath-$lun"; done
+for lun in $(seq $LUNS); do create_map "$lun"; done
 dmsetup create local --table "0 8192 linear $(path_of 1 0) 0"
 all=$(seq $LUNS | sed 's,^,/dev/mapper/lun,')
 
