@@ -27,6 +27,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/image_list.c clusterd/common/image_list.h \
 	clusterd/common/start_profile.c clusterd/common/start_profile.h \
 	clusterd/common/xml_scan.c clusterd/common/xml_scan.h \
+	clusterd/common/disk_job.c clusterd/common/disk_job.h \
 	clusterd/common/canary_xml.h clusterd/common/drill_canary.h \
 	clusterd/common/guest_address.c clusterd/common/guest_address.h \
 	clusterd/common/ocf_agents.c clusterd/common/ocf_agents.h \

@@ -135,6 +135,9 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
             end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0 && !m.c.steer.network_failed && faults[0] == '\0';
 
         ocf_say("stayed: yes");
+        if (end != JOB_FAILED || faults[0] != '\0') {
+            ocf_say("method_only: yes"); /* not so if a QEMU or the target has refused the VM */
+        }
         if (busy && ocf_int("heartbeat_ms") != 0) {
             ocf_say("busy: yes");
             return ocf_fail(
@@ -205,6 +208,7 @@ static int check_target(const char *source, const char *target)
                              &there, &e) != RC_OK) {
         route_say_closed(&e);
         ocf_say("begun: no");
+        ocf_say("method_only: yes");
         return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': %s; the VM is still running on %s; %s",
                         vm.name, e.msg, source, e.hint);
     }
@@ -274,6 +278,7 @@ static int check_running(void)
     if (moves != OCF_SUCCESS) {
         return moves;
     }
+    ocf_say("method_only: yes");
     return ocf_fail(OCF_ERR_GENERIC, "%s; stop and start the VM to make live migration possible", e.msg);
 }
 
@@ -285,6 +290,9 @@ static int prepare_transfer(void)
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
+    if (e.rc != RC_BUSY) { /* another program's job prevents a save too */
+        ocf_say("method_only: yes");
+    }
     return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': %s%s%s", vm.name, e.msg,
                     e.hint[0] != '\0' ? "; " : "", e.hint);
 }
@@ -298,6 +306,7 @@ static int plan_placeholders(const char *target, char **xml)
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
+    ocf_say("method_only: yes");
     /* Keep this short: an event's text is limited, and the command at its end must not be cut off. */
     return ocf_fail(
         OCF_ERR_GENERIC, "cannot move its exclusive volume: %s; %s: clusterctl vm migrate %s --quick --to %s",
@@ -377,6 +386,19 @@ static int finish_arrival(const char *source, const char *target, long began)
     return say_firmware();
 }
 
+static int refuse_state(enum virt_state state)
+{
+    const char *remedy = "";
+
+    if (virt_has_io_error(m.dom)) { /* a save would write to the same storage */
+        remedy = "; check whether its volume is full or unreachable";
+    } else if (state == VIRT_PAUSED) {
+        remedy = "; use quick migration (save and restore) instead";
+    }
+    return ocf_fail(OCF_ERR_GENERIC, "cannot live-migrate VM '%s' in state %s%s", vm.name,
+                    virt_state_word(state), remedy);
+}
+
 static int migrate_dom(const char *source, const char *target)
 {
     enum virt_state state = virt_state(m.dom);
@@ -398,10 +420,7 @@ static int migrate_dom(const char *source, const char *target)
         if (!virt_may_have_moved(m.dom)) {
             ocf_say("begun: no"); /* C5: paused by a full volume, or by hand, it can go on here */
         }
-        return ocf_fail(
-            OCF_ERR_GENERIC,
-            "cannot live-migrate VM '%s' in state %s; use quick migration (save and restore) instead",
-            vm.name, virt_state_word(state));
+        return refuse_state(state);
     }
     rc = check_running();
     rc = rc == OCF_SUCCESS ? check_target(source, target) : rc;

@@ -99,14 +99,16 @@ static int check_free_space(void)
 {
     unsigned long long need = vm_memory_bytes(), room = 0;
 
-    return has_free_space(need, &room)
-               ? OCF_SUCCESS
-               : ocf_fail(OCF_ERR_GENERIC,
-                          "cannot save VM '%s': its memory needs %s, but '%.*s' has %s free, including %s "
-                          "reserved for running VMs; free some space, or use live migration",
-                          vm.name, size_text(need).text,
-                          (int)(strrchr(saving.files.file, '/') - saving.files.file) + 1, saving.files.file,
-                          size_text(room).text, size_text(VOLUME_RESERVE).text);
+    if (has_free_space(need, &room)) {
+        return OCF_SUCCESS;
+    }
+    ocf_say("method_only: yes");
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "cannot save VM '%s': its memory needs %s, but '%.*s' has %s free, including %s "
+                    "reserved for running VMs; free some space, or use live migration",
+                    vm.name, size_text(need).text,
+                    (int)(strrchr(saving.files.file, '/') - saving.files.file) + 1, saving.files.file,
+                    size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
 /*

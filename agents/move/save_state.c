@@ -1,10 +1,12 @@
 /* save_state.c - makes the files of a save a valid saved state, or withdraws them (S7). */
 #include <errno.h>
 #include <fcntl.h>
+#include <glib.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -34,8 +36,21 @@ void save_tell_target(bool save_complete)
     saving.followed = false;
 }
 
+/* Whether the save's directory is read-only, or its file system has no free inodes. */
+static bool no_file_can_be_created(void)
+{
+    g_autofree char *directory = g_path_get_dirname(saving.files.file);
+    struct statvfs fs;
+
+    return access(directory, W_OK) < 0 ||
+           (statvfs(directory, &fs) == 0 && fs.f_files != 0 && fs.f_ffree == 0);
+}
+
 int save_report_failure(enum job_end end, enum virt_state state)
 {
+    if (state == VIRT_RUNNING && (end == JOB_TIMED_OUT || no_file_can_be_created())) {
+        ocf_say("method_only: yes");
+    }
     if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
         (void)unlink(
             saving.files.tmp); /* in other VM states, the file might be the only copy of the memory */

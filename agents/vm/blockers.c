@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/disk_job.h"
 #include "common/hash.h"
 #include "common/json_access.h"
 #include "common/rc.h"
@@ -25,12 +26,33 @@ struct answer {
     char reasons[200];
 };
 
+/* Reads the status file, because libvirt's API would ask QEMU, which may hang. */
+static bool find_disk_job(char job[DISK_JOB_SIZE])
+{
+    CLEANUP(buf_fini) struct buf status = BUF_INIT;
+
+    return disk_job_find(virt_read_status_file(vm.name, &status), job);
+}
+
+static int check_no_disk_job(void)
+{
+    char job[DISK_JOB_SIZE], reason[120], remedy[300];
+
+    if (!find_disk_job(job)) {
+        return OCF_SUCCESS;
+    }
+    disk_job_describe(job, reason, sizeof reason);
+    disk_job_remedy(job, vm.name, remedy, sizeof remedy);
+    return ocf_fail(OCF_ERR_GENERIC, "VM '%s' cannot be live-migrated or saved while %s; %s", vm.name, reason,
+                    remedy);
+}
+
 int vm_check_no_migration_blockers(const struct domain *live_domain)
 {
     const char *blocker = domain_find_migration_blocker(live_domain);
 
     if (blocker == NULL) {
-        return OCF_SUCCESS;
+        return check_no_disk_job();
     }
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s' cannot be live-migrated or saved: %s", vm.name, blocker);
 }
@@ -131,7 +153,11 @@ void vm_report_migration_blocker(virDomainPtr dom)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
+    char job[DISK_JOB_SIZE];
 
+    if (find_disk_job(job)) {
+        ocf_say("disk_job: %s", job);
+    }
     if (vm_load_live(dom, &live, NULL) != RC_OK || domain_needs(&live, &needs) != RC_OK) {
         ocf_say("again: the running domain's XML cannot be read");
     } else if (needs.fixed != NULL || needs.blocker != NULL) {

@@ -477,6 +477,7 @@ struct result_row {
     X(has_nonce, .to = TO_JOB)               /* D9: the volume can store a nonce */                          \
     X(storage_id, .to = TO_JOB)              /* D9: LVM UUID or Ceph fsid */                                 \
     X(busy, .to = TO_JOB, .size = 8)         /* a live migration did not converge */                         \
+    X(method_only, .to = TO_JOB)             /* the cause spares the other migration method */               \
     X(stayed, .to = TO_JOB)                  /* the migration failed; the VM runs on the source */           \
     X(checked, .to = TO_JOB, .repeats = true) /* D12: ID:PATH of a target disk found empty */                \
     X(unfinished, .to = TO_JOB)               /* the volume check did not finish */                          \
@@ -498,10 +499,11 @@ struct result_row {
     X(fixed, .to = TO_HOST) /* why the VM can neither migrate live nor be saved */                           \
     /* The device or setting that prevents a running VM's migration, from the action `disks`.           */   \
     X(blocker, .to = TO_HOST | TO_SHELL, .stored_as = "fixed")                                               \
-    X(unnamed, .to = TO_HOST)  /* a file that the VM has open was deleted or replaced */                     \
-    X(lacks, .to = TO_SHELL)   /* the resource that the host lacks */                                        \
-    X(feature, .to = TO_HOST)  /* the host lacks a hardware or QEMU feature that the VM needs */             \
-    X(unopened, .to = TO_HOST) /* the VM runs elsewhere, so its images were not read */                      \
+    X(disk_job, .to = TO_SHELL) /* a block job or backup (disk_job.h) */                                     \
+    X(unnamed, .to = TO_HOST)   /* a file that the VM has open was deleted or replaced */                    \
+    X(lacks, .to = TO_SHELL)    /* the resource that the host lacks */                                       \
+    X(feature, .to = TO_HOST)   /* the host lacks a hardware or QEMU feature that the VM needs */            \
+    X(unopened, .to = TO_HOST)  /* the VM runs elsewhere, so its images were not read */                     \
     X(backing, .to = TO_HOST, .repeats = true) /* a backing file outside the volumes */                      \
     X(unfit, .to = TO_HOST)                    /* this and the next three: enum start_finding */             \
     X(missing, .to = TO_HOST)                                                                                \

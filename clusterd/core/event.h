@@ -239,7 +239,7 @@
     X(EV_VM_CHECK, "vm-check", 'F', 7)                                                                       \
     /* node; text = the networks of VMs that have no uplink there, one for each line */                      \
     X(EV_NODE_UPLINKS, "node-uplinks", 'F', 7)                                                               \
-    /* why a running VM can neither migrate live nor be saved: node, subject, index; text, or none */        \
+    /* why a running VM can neither migrate live nor be saved: node, subject, index; text, kv disk_job */    \
     X(EV_VM_BLOCKER, "vm-blocker", 'F', 8)                                                                   \
     /* K8: it is absent, and gets time to rejoin before it counts as lost: node, id = its session */         \
     X(EV_NODE_ISOLATED, "node-isolated", 'D', 8)                                                             \

@@ -8,6 +8,7 @@
 #define CLUSTERD_CORE_STATE_H
 
 #include "common/agent_protocol.h"
+#include "common/disk_job.h"
 #include "common/guest_address.h"
 #include "common/hash.h"
 #include "common/host_storage.h"
@@ -124,6 +125,7 @@ struct node_drill {
 
 /* The networks of VMs that have no connection on a node (guest/uplink.c). Level 7. */
 #define UPLINKS_SIZE 2048
+#define MTUS_SIZE    4096
 struct node_uplinks {
     char lost[UPLINKS_SIZE]; /* one for each line, named as in struct vm */
     int64_t since_ms;        /* wall clock when the last one was added */
@@ -131,6 +133,7 @@ struct node_uplinks {
      */
     char delayed[TEXT_SIZE];
     uint32_t delay_ms;
+    char mtus[MTUS_SIZE]; /* level 11: a line "NETWORK=MTU" for each network with an uplink (guest/mtu.h) */
 };
 
 /* K2: a policy for the loss of quorum that has been replaced, but that the node might still follow. */
@@ -816,6 +819,9 @@ struct vm {
     struct vm_room room;
     struct vm_luns luns;
     char unstored[TEXT_SIZE]; /* level 11: changes to the running VM that its definition lacks, and why */
+    /* Level 11. Only dry runs and hints use these two; the agents check for themselves. */
+    char disk_job[DISK_JOB_SIZE];
+    bool only_method_failed; /* the cause of its last failed live migration or save spares the other method */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */

@@ -8,6 +8,7 @@
 #include "core/exclusive/exclusive.h"
 #include "core/explain/explain.h"
 #include "core/op/op.h"
+#include "core/vm/blocker.h"
 #include "core/volume/volume_identity.h"
 #include "service/plan_limits.h"
 
@@ -211,7 +212,11 @@ static void add_decision_row(struct plan *p, const struct event *e)
     } else if (e->kind == EV_ASSIGN) {
         add_vm_row(p, vm->name, vm->owner, e->to, "move", e->why);
     } else if (ended != NULL && e->num != OPS_DONE) {
-        add_vm_row(p, ended->subject, ended->from, 0, NULL, e->text ? e->text : e->why);
+        char hint[TEXT_SIZE];
+
+        vm_suggest_ending_disk_job(p->s, vm, hint);
+        add_vm_row_with_hint(p, ended->subject, ended->from, 0, NULL, e->text ? e->text : e->why,
+                             hint[0] != '\0' ? hint : NULL);
     }
 }
 
@@ -272,6 +277,9 @@ static node_set node_whose_drain_is_aborted(const struct plan *p, const struct e
 
 struct json_object *plan_finish(struct plan *p, node_set drained)
 {
+    for (unsigned i = 0; i < p->s->vms; i++) {
+        vm_assume_disk_job_lasts(p->s->vm[i]);
+    }
     for (int round = 0; round < ROUNDS_MAX; round++) {
         struct decisions d = {NULL, 0, 0};
         node_set ended = 0;

@@ -216,14 +216,17 @@ static void report_unmigratable_or_tied_vm(const struct view *v, const struct vm
                          to != 0 ? "can run only on " : "cannot run on any node",
                          view_names_text(v, to, names, sizeof names), why);
     }
-    if (vm->fixed[0] != '\0') {
+    if (vm->fixed[0] == '\0') {
+        return;
+    }
+    if (!tied || (to & ~vm_claim_set(vm)) != 0) { /* otherwise a restart cannot move it either */
         text_format(hint, sizeof hint,
                     "to shut the VM down and start it on another node: clusterctl vm migrate %s; in a drain: "
                     "clusterctl node drain %s --blocked shutdown",
                     vm->name, owner != NULL ? owner->name : "NODE");
-        view_put_problem(problems, PROBLEM_VM_CANNOT_MIGRATE, vm->name, hint,
-                         "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
+    view_put_problem(problems, PROBLEM_VM_CANNOT_MIGRATE, vm->name, hint,
+                     "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
 }
 
 static bool runs_without_pending_changes(const struct vm *vm)

@@ -478,6 +478,22 @@ static void a_running_blocker_comes_and_goes(void **state)
     kit_close(&k);
 }
 
+static void a_block_job_is_reported_but_is_not_a_blocker(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    kit_end(&k, begin_look(&k), 0, REV);
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\ndisk_job: copy vda\n");
+    assert_string_equal(web(&k)->disk_job, "copy vda");
+    assert_string_equal(web(&k)->fixed, "");
+    kit_end(&k, begin_look(&k), 0, REV);
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
+    assert_string_equal(web(&k)->disk_job, "");
+    kit_close(&k);
+}
+
 /* Simulator seed 1798650025. The new revision is chosen so that a sum of revision and level stays the same.
  */
 static void a_disk_move_during_a_level_change_is_noticed(void **state)
@@ -864,6 +880,7 @@ int main(void)
         cmocka_unit_test(an_old_look_at_disks_tells_nothing),
         cmocka_unit_test(the_whole_definition_follows),
         cmocka_unit_test(a_running_blocker_comes_and_goes),
+        cmocka_unit_test(a_block_job_is_reported_but_is_not_a_blocker),
         cmocka_unit_test(a_character_may_span_two_lines_of_xml),
         cmocka_unit_test(an_inventory_has_only_canonical_uuids_and_printable_reasons),
         cmocka_unit_test(a_disk_move_during_a_level_change_is_noticed),

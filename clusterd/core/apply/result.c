@@ -358,6 +358,9 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     lock_wait_record_job_result(a, vm, j);
     last_run_record_job_result(a, vm, j);
     guest_failure_record_job_result(a, vm, j);
+    if (a->s->level >= DISK_JOB_LEVEL && (j->kind == JOB_MIGRATE || j->kind == JOB_SAVE)) {
+        vm->only_method_failed = event_get(a->e, "method_only") != NULL;
+    }
     if (j->kind == JOB_MIGRATE) {
         result_migrate(a, vm, j);
     } else if (j->kind == JOB_SAVE || j->kind == JOB_FINISH_SAVE) {

@@ -458,6 +458,12 @@ static bool describe_vm_event(const struct state *s, const struct event *e, char
     } else if (e->kind == EV_VM_UNLOCKED) {
         text_format(out, size, "node '%s' reported that the disk of VM '%s' is no longer locked",
                     node_name(s, e->node), e->subject);
+    } else if (e->kind == EV_VM_BLOCKER && e->text == NULL && event_get(e, "disk_job") != NULL) {
+        char job[TEXT_SIZE];
+
+        disk_job_describe(event_get(e, "disk_job"), job, sizeof job);
+        text_format(out, size, "node '%s' reported that VM '%s' cannot move while %s", node_name(s, e->node),
+                    e->subject, job);
     } else if (e->kind == EV_VM_BLOCKER) {
         text_format(out, size, "node '%s' reported that VM '%s' %s%s%s", node_name(s, e->node), e->subject,
                     e->text != NULL ? "cannot be live-migrated or saved"

@@ -141,6 +141,12 @@ static void explain_host_dependencies(const struct explanation *e, const struct 
     if (vm->fixed[0] != '\0') {
         explain_line(e, "cannot be live-migrated or saved: %s", vm->fixed);
     }
+    if (vm->disk_job[0] != '\0') {
+        char job[TEXT_SIZE];
+
+        disk_job_describe(vm->disk_job, job, sizeof job);
+        explain_line(e, "cannot be live-migrated or saved while %s", job);
+    }
 }
 
 /* ---- a verdict for each node ---- */

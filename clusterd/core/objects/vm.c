@@ -539,6 +539,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, failure.unrecovered), .level = 11},
     {MEMBER(vm, failure.index), .level = 11},
     {MEMBER(vm, failure.run_ended), .level = 11},
+    {MEMBER(vm, disk_job), .level = DISK_JOB_LEVEL},
+    {MEMBER(vm, only_method_failed), .level = DISK_JOB_LEVEL},
     {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
 };

@@ -4,10 +4,13 @@
  */
 #include "common/units.h"
 #include "core/guest/guest.h"
+#include "core/vm/blocker.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
+#include "core/op/stop_wait.h"
 #include "core/placement/impl.h"
+#include "core/volume/lost_path.h"
 
 #include <string.h>
 
@@ -30,6 +33,44 @@ static void append_remedy(char out[TEXT_SIZE], const char *remedy)
     text_format(out, TEXT_SIZE, "%s%s%s", before, before[0] != '\0' ? "; or " : "", remedy);
 }
 
+/* Suggests the migration method that the drain has not tried, if the cause of the failures spares it. */
+static void suggest_other_method(const struct decide *d, const struct vm *vm, const struct op *drain,
+                                 char out[TEXT_SIZE])
+{
+    enum op_kind way = drain_requested_op_kind(d, vm, drain);
+    bool cause_spares_it = vm->only_method_failed || d->s->level < DISK_JOB_LEVEL;
+    char text[TEXT_SIZE];
+
+    if (!cause_spares_it ||
+        drain_find_failed_move(d, vm, drain, way == OP_LIVE ? OP_QUICK : OP_LIVE) != NULL) {
+        return;
+    }
+    if (way == OP_LIVE && strcmp(drain->blocked, "wait") == 0 && vm_moves_saved(d->s, vm) &&
+        vm_find_volume_lost_on_node(d->s, vm, drain->node) == NULL) {
+        text_format(text, sizeof text,
+                    "use quick migration (save and restore): clusterctl node drain %s --blocked quick",
+                    decide_node_name(d, drain->node));
+        append_remedy(out, text);
+    } else if (way == OP_QUICK && vm_can_migrate_live_alone(d, vm)) {
+        text_format(text, sizeof text, "use live migration: clusterctl vm migrate %s --live", vm->name);
+        append_remedy(out, text);
+    }
+}
+
+/* Whether --blocked shutdown would move the VM. It needs a guest that shuts down, and a node to start on. */
+static bool shutdown_would_help(const struct decide *d, const struct vm *vm, const struct op *drain)
+{
+    const struct place p = {.avoid = NODE_BIT(drain->node), .need_room = true, .alone = true};
+    char why[TEXT_SIZE];
+    bool soon = false;
+
+    if (strcmp(drain->blocked, "shutdown") == 0 || vm_would_stay_off_if_stopped(d, vm) ||
+        stop_wait_is_over(vm)) {
+        return false;
+    }
+    return place_choose(d, vm, &p, &soon, why) != 0 || soon;
+}
+
 /* Suggests remedies for a VM whose settings forbid migration, or whose migrations have failed too often. */
 static void suggest_setting_changes(const struct decide *d, const struct vm *vm, const struct op *drain,
                                     char out[TEXT_SIZE])
@@ -48,12 +89,8 @@ static void suggest_setting_changes(const struct decide *d, const struct vm *vm,
         text_format(text, sizeof text, "allow migration: clusterctl vm set %s migration=auto", vm->name);
         append_remedy(out, text);
     }
-    if (way == OP_LIVE && strcmp(drain->blocked, "wait") == 0 && vm_moves_saved(d->s, vm)) {
-        text_format(text, sizeof text,
-                    "use quick migration (save and restore): clusterctl node drain %s --blocked quick", node);
-        append_remedy(out, text);
-    }
-    if (strcmp(drain->blocked, "shutdown") != 0 && !vm_would_stay_off_if_stopped(d, vm)) {
+    suggest_other_method(d, vm, drain, out);
+    if (shutdown_would_help(d, vm, drain)) {
         text_format(
             text, sizeof text,
             "shut the VM down and restart it on another node: clusterctl node drain %s --blocked shutdown",
@@ -168,7 +205,9 @@ void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[
         return;
     }
     p.avoid = NODE_BIT(n->id);
-    if (drain_choose_op_kind(d, vm, drain) == OP_NONE) {
+    if (vm->disk_job[0] != '\0') {
+        vm_suggest_ending_disk_job(d->s, vm, out);
+    } else if (drain_choose_op_kind(d, vm, drain) == OP_NONE) {
         suggest_setting_changes(d, vm, drain, out);
     } else if (place_of(d, vm, &p, &soon, why) == 0 && !soon) {
         suggest_placement_remedies(d, vm, out);

@@ -68,7 +68,7 @@ enum op_kind drain_requested_op_kind(const struct decide *d, const struct vm *vm
     return drain->mode == MIG_QUICK ? OP_QUICK : OP_LIVE;
 }
 
-static bool can_migrate_live_alone(const struct decide *d, const struct vm *vm)
+bool vm_can_migrate_live_alone(const struct decide *d, const struct vm *vm)
 {
     return vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL && vm_exclusive(d->s, vm) == NULL &&
            member_live_migration_obstacle(d->s, vm) == NULL &&
@@ -79,17 +79,16 @@ static bool can_migrate_live_alone(const struct decide *d, const struct vm *vm)
  * out a live migration. */
 static bool live_replaces_quick(const struct decide *d, const struct vm *vm)
 {
-    return !vm_moves_saved(d->s, vm) && can_migrate_live_alone(d, vm);
+    return !vm_moves_saved(d->s, vm) && vm_can_migrate_live_alone(d, vm);
 }
 
-/* Returns the latest quick migration of the VM that has failed in this drain, or NULL. */
-static const struct op *find_failed_quick_migration(const struct decide *d, const struct vm *vm,
-                                                    const struct op *drain)
+const struct op *drain_find_failed_move(const struct decide *d, const struct vm *vm, const struct op *drain,
+                                        enum op_kind kind)
 {
     for (unsigned i = d->s->ops; vm->tries > 0 && i-- > 0;) {
         const struct op *o = &d->s->op[i];
 
-        if (o->parent == drain->id && o->kind == OP_QUICK && o->state == OPS_FAILED &&
+        if (o->parent == drain->id && o->kind == kind && o->state == OPS_FAILED &&
             strcmp(o->subject, vm->name) == 0) {
             return o;
         }
@@ -102,8 +101,8 @@ static const struct op *find_failed_quick_migration(const struct decide *d, cons
 static bool live_follows_failed_quick(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     return drain->mode == MIG_AUTO && vm->set.migration == MIG_AUTO &&
-           find_failed_quick_migration(d, vm, drain) != NULL &&
-           drain_requested_op_kind(d, vm, drain) == OP_QUICK && can_migrate_live_alone(d, vm);
+           drain_find_failed_move(d, vm, drain, OP_QUICK) != NULL &&
+           drain_requested_op_kind(d, vm, drain) == OP_QUICK && vm_can_migrate_live_alone(d, vm);
 }
 
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain)
@@ -118,7 +117,7 @@ bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct 
  * save such a VM again. */
 static bool was_restored_on_source(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    const struct op *o = find_failed_quick_migration(d, vm, drain);
+    const struct op *o = drain_find_failed_move(d, vm, drain, OP_QUICK);
 
     return o != NULL && o->to == o->from;
 }
@@ -222,7 +221,7 @@ enum op_kind drain_choose_op_kind(const struct decide *d, const struct vm *vm, c
         return OP_STOP;
     }
     return kind == OP_LIVE && vm->leaves.way == WAY_QUICK && vm_moves_saved(d->s, vm) &&
-                   find_failed_quick_migration(d, vm, drain) == NULL
+                   drain_find_failed_move(d, vm, drain, OP_QUICK) == NULL
                ? OP_QUICK
                : kind;
 }

@@ -99,7 +99,9 @@ static int choose_and_check_migration_kind(struct apply *a, const struct vm *vm,
     }
     if (live && vm_stuck_live(vm) != NULL) {
         (void)reject(a, RC_REFUSED, "VM '%s': " STUCK, vm->name, WHY_STUCK(vm));
-        advise(a, "repeat the command without --live to use quick migration (save and restore)");
+        advise(a, vm_moves_saved(a->s, vm)
+                      ? "repeat the command without --live to use quick migration (save and restore)"
+                      : "stop the VM, and then start it on the target node");
         return RC_REFUSED;
     }
     *kind = migrate_op_kind(a->s, vm, migrate_requested_mode(a->e), a->e->to);
@@ -109,9 +111,8 @@ static int choose_and_check_migration_kind(struct apply *a, const struct vm *vm,
         (void)reject(a, RC_REFUSED,
                      "VM '%s' cannot be live-migrated, because live migration is disabled on node '%s'",
                      vm->name, closed->name);
-        advise(a,
-               "omit --live to use quick migration (save and restore), or enable live migration: clusterctl "
-               "node set %s migration=auto",
+        advise(a, "%senable live migration: clusterctl node set %s migration=auto",
+               vm_moves_saved(a->s, vm) ? "omit --live to use quick migration (save and restore), or " : "",
                closed->name);
         return RC_REFUSED;
     }
@@ -120,8 +121,8 @@ static int choose_and_check_migration_kind(struct apply *a, const struct vm *vm,
     if (closed != NULL) { /* TLS is required, so do not silently use another method */
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated over TLS: node '%s': %.300s", vm->name,
                      closed->name, closed->certificate);
-        advise(a, "use --quick for quick migration (save and restore), or allow other transports: clusterctl "
-                  "option set migration_transport=auto");
+        advise(a, "%sallow other transports: clusterctl option set migration_transport=auto",
+               vm_moves_saved(a->s, vm) ? "use --quick for quick migration (save and restore), or " : "");
         return RC_REFUSED;
     }
     return *kind == OP_QUICK ? op_row(OP_QUICK)->driver->check(a, vm) : 0;

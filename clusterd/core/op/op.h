@@ -395,6 +395,10 @@ bool live_excludes_target(const struct decide *d, const struct vm *vm, uint32_t 
 /* Writes a hint on how to unblock a VM that cannot leave its draining node. Writes "" if the VM can leave,
  * or no remedy is known. */
 void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE]);
+/* Returns the latest operation of this kind that has failed to move the VM in this drain, or NULL. */
+const struct op *drain_find_failed_move(const struct decide *d, const struct vm *vm, const struct op *drain,
+                                        enum op_kind kind);
+bool vm_can_migrate_live_alone(const struct decide *d, const struct vm *vm);
 
 /* ---- resume.c ---- */
 

@@ -36,5 +36,29 @@ int apply_vm_migration_blocker_report(struct apply *a)
                       vm->name);
     }
     vm_set_runtime_migration_blocker(vm, e->text);
+    if (a->s->level >= DISK_JOB_LEVEL) {
+        text_copy(vm->disk_job, sizeof vm->disk_job, event_get(e, "disk_job"));
+    }
     return 0;
+}
+
+void vm_assume_disk_job_lasts(struct vm *vm)
+{
+    char reason[TEXT_SIZE];
+
+    if (vm->disk_job[0] != '\0' && vm->fixed[0] == '\0') {
+        disk_job_describe(vm->disk_job, reason, sizeof reason);
+        vm_set_runtime_migration_blocker(vm, reason);
+    }
+}
+
+void vm_suggest_ending_disk_job(const struct state *s, const struct vm *vm, char hint[TEXT_SIZE])
+{
+    char remedy[TEXT_SIZE];
+
+    hint[0] = '\0';
+    if (vm->disk_job[0] != '\0' && vm->claims != 0) {
+        disk_job_remedy(vm->disk_job, vm->name, remedy, sizeof remedy);
+        text_format(hint, TEXT_SIZE, "on node '%s', %s", s->node[vm->claim[0].node].name, remedy);
+    }
 }

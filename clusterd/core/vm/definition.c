@@ -234,6 +234,7 @@ static void apply_pending_definition_if_stopped(const struct state *s, struct vm
     memset(vm->unstored, 0, sizeof vm->unstored);
     vm->stuck_live = vm->found = false;
     vm_set_runtime_migration_blocker(vm, NULL);
+    memset(vm->disk_job, 0, sizeof vm->disk_job);
     /* Clear the mark that an operator suspended the VM, unless the VM should run: then only `vm start`
      * clears it. */
     vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING;

@@ -423,20 +423,32 @@ static bool handle_snapshot_output(struct follow *d, const struct run *r, const 
     return done;
 }
 
+/* A storage migration and a move to an external host have block jobs of their own. */
+static bool cluster_copies_disks(const struct vm *vm)
+{
+    return vm->copy != NULL || vm->away != NULL;
+}
+
 /* Reports why the VM cannot migrate (its blocker), if that differs from the state. Returns true if the
  * state is already correct. Otherwise returns false, so that the VM is checked again, because the report
  * might be rejected. */
 static bool report_migration_blocker(struct follow *d, const struct run *r, const struct vm *vm,
                                      const char *output)
 {
-    const struct event e = {.kind = EV_VM_BLOCKER, .index = r->index};
-    char text[TEXT_SIZE] = "";
+    struct event e = {.kind = EV_VM_BLOCKER, .index = r->index};
+    char text[TEXT_SIZE] = "", job[DISK_JOB_SIZE] = "";
 
     (void)output_find_value(output, RESULT_blocker, text, sizeof text);
-    if (strcmp(text, vm->blocker) == 0) {
+    if (d->local->st->level >= DISK_JOB_LEVEL && !cluster_copies_disks(vm)) {
+        (void)output_find_value(output, RESULT_disk_job, job, sizeof job);
+    }
+    if (strcmp(text, vm->blocker) == 0 && strcmp(job, vm->disk_job) == 0) {
         return true;
     }
-    if (vm->claims == 1 &&
+    if (vm->claims != 1) {
+        return false;
+    }
+    if ((job[0] != '\0' && event_put(&e, "disk_job", job) != 0) ||
         propose_event_about_subject(d->proposals, vm->name, &e, text[0] != '\0' ? text : NULL) != 0) {
         base_fail_fatally(d->base, "cannot report the migration blockers of VM '%s' to the cluster",
                           vm->name);
