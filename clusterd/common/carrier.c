@@ -167,6 +167,24 @@ long carrier_speed(const char *sysfs, const char *interface)
     return read_speed(sysfs, interface, 0);
 }
 
+static long read_smallest_mtu(const char *sysfs, const char *device, unsigned depth)
+{
+    AUTO_CLOSEDIR DIR *dir = open_device(sysfs, device, depth);
+    long smallest = read_number(sysfs, device, "mtu", 0);
+
+    for (const char *lower; (lower = next_lower_device(dir)) != NULL;) {
+        long mtu = is_guest_port(sysfs, lower) ? 0 : read_smallest_mtu(sysfs, lower, depth + 1);
+
+        smallest = mtu > 0 && mtu < smallest ? mtu : smallest;
+    }
+    return smallest;
+}
+
+long carrier_mtu(const char *sysfs, const char *interface)
+{
+    return carrier_is_host_only_bridge(sysfs, interface) ? 0 : read_smallest_mtu(sysfs, interface, 0);
+}
+
 static long read_own_bond_delay(const char *sysfs, const char *bond)
 {
     long arp_interval = read_number(sysfs, bond, "bonding/arp_interval", 0);

@@ -24,6 +24,10 @@ enum carrier carrier_below(const char *sysfs, const char *interface);
  * nominal speed of the VMs' ports. */
 long carrier_speed(const char *sysfs, const char *interface);
 
+/* Returns the smallest MTU of the interface and the devices below it, or 0 if it does not exist. A host-only
+ * bridge has 0 too, because its MTU follows its guests. */
+long carrier_mtu(const char *sysfs, const char *interface);
+
 /* Returns how long the slowest bond at or below the interface needs to drop a port whose cable has failed.
  * Returns 0 without a bond, and -1 if a bond does not monitor its ports. */
 long carrier_bond_delay_ms(const char *sysfs, const char *interface);

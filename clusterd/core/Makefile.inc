@@ -72,6 +72,7 @@ libcore_a_SOURCES = \
 	clusterd/core/guest/members.c \
 	clusterd/core/guest/shared_disk.c \
 	clusterd/core/guest/turn.c \
+	clusterd/core/guest/mtu.c clusterd/core/guest/mtu.h \
 	clusterd/core/guest/uplink.c \
 	clusterd/core/kinds.c clusterd/core/kinds.h \
 	clusterd/core/defaults.c clusterd/core/defaults.h \

@@ -321,7 +321,9 @@
     /* D7, D8: node; index = applied when the check began; kv as in volume/luns.h */                         \
     X(EV_NODE_LUNS, "node-luns", 'F', 11)                                                                    \
     /* node, subject; index = applied at the failure; num = enum guest_failure; kv count */                  \
-    X(EV_GUEST_FAILURE, "guest-failure", 'F', 11)
+    X(EV_GUEST_FAILURE, "guest-failure", 'F', 11)                                                            \
+    /* node; text = a line NETWORK=MTU for each network of VMs (guest/mtu.h) */                              \
+    X(EV_NODE_MTUS, "node-mtus", 'F', 11)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

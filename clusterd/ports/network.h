@@ -29,6 +29,9 @@ struct network_port {
     bool (*bridge)(void *ctx, const char *name, char bridge[BRIDGE_NAME_SIZE]);
     /* Returns how long a VM that arrives on the network is unreachable because of STP. May be NULL. */
     uint32_t (*stp_delay_ms)(void *ctx, const char *name);
+    /* Returns the MTU of a VM network or of a macvtap parent ("device:eth0"), or 0 if it is unknown or has
+     * no uplink. */
+    uint32_t (*mtu)(void *ctx, const char *name);
     /* `link_addresses` are this host's own, separated by commas. */
     struct wiring (*wiring)(void *ctx, const char *link_addresses, const char *witness_path);
 };

@@ -1,7 +1,8 @@
-/* view_guest.c - shows application checks and lost uplinks in the status and in `explain`. */
+/* view_guest.c - shows application checks, lost uplinks and small MTUs in the status and in `explain`. */
 #include "common/carrier.h"
 #include "common/units.h"
 #include "core/guest/guest.h"
+#include "core/guest/mtu.h"
 #include "service/view_impl.h"
 
 #include <string.h>
@@ -47,8 +48,43 @@ static void put_stp_problem(const struct node *n, struct json_object *list)
         n->name, names, duration_text(n->uplinks.delay_ms).text);
 }
 
+static void put_mtu_problem(const struct view *v, const struct vm *vm, node_set small,
+                            struct json_object *list)
+{
+    const node_set own = small & vm_claim_set(vm), nodes = own != 0 ? own : small;
+    char names[TEXT_SIZE], shortfall[TEXT_SIZE];
+
+    (void)mtu_describe_shortfall(v->s, vm, node_set_first(nodes), shortfall);
+    view_put_problem(
+        list, PROBLEM_VM_DEGRADED, vm->name,
+        "raise the MTU of that device and its ports in the host's network configuration, or give "
+        "the VM's interface the <mtu> that the guest uses",
+        "VM '%s' %s degraded on %s: %s", vm->name, own != 0 ? "is" : "would be",
+        view_names_text(v, nodes, names, sizeof names), shortfall);
+}
+
+static void put_mtu_problems(const struct view *v, struct json_object *list)
+{
+    const size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    node_set online = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        online |= state_node(v->s, id) != NULL && v->s->node[id].state == NODE_ONLINE ? NODE_BIT(id) : 0;
+    }
+    for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
+        const struct vm *vm = v->s->vm[i];
+        node_set small =
+            vm->wanted == WANT_RUNNING ? mtu_too_small_on(v->s, vm, online & place_possible(vm)) : 0;
+
+        if (small != 0) {
+            put_mtu_problem(v, vm, small, list);
+        }
+    }
+}
+
 void view_uplink_problems(const struct view *v, struct json_object *list)
 {
+    put_mtu_problems(v, list);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
         char names[TEXT_SIZE];

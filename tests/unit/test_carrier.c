@@ -70,6 +70,19 @@ static void a_bridges_link_speed_ignores_the_tap_devices_of_guests(void **unused
     assert_int_equal(carrier_speed(root, "lan"), -1);
 }
 
+static void a_bridges_mtu_is_limited_by_its_ports_but_not_by_its_guests(void **unused)
+{
+    (void)unused;
+    shell("mkdir -p jumbo/bridge inner/bridge wide/device vnet9;"
+          "touch jumbo/lower_wide jumbo/lower_vnet9 inner/lower_vnet9;"
+          "echo 9000 | tee jumbo/mtu >wide/mtu; echo 1400 | tee inner/mtu >vnet9/mtu");
+    assert_int_equal(carrier_mtu(root, "jumbo"), 9000);
+    assert_int_equal(carrier_mtu(root, "inner"), 0);
+    assert_int_equal(carrier_mtu(root, "absent"), 0);
+    shell("echo 1500 >wide/mtu");
+    assert_int_equal(carrier_mtu(root, "jumbo"), 1500);
+}
+
 static void a_veth_is_a_cable_even_if_its_peer_has_the_same_index(void **unused)
 {
     (void)unused;
@@ -207,6 +220,7 @@ int main(void)
         cmocka_unit_test(a_bridge_with_stp_delays_a_new_port_by_two_forward_delays),
         cmocka_unit_test(a_bonds_failover_delay_is_computed_from_its_mii_or_arp_monitor_settings),
         cmocka_unit_test(a_bridges_link_speed_ignores_the_tap_devices_of_guests),
+        cmocka_unit_test(a_bridges_mtu_is_limited_by_its_ports_but_not_by_its_guests),
         cmocka_unit_test(a_veth_is_a_cable_even_if_its_peer_has_the_same_index),
         cmocka_unit_test(a_lost_uplink_is_detected_although_the_bridge_is_up),
         cmocka_unit_test(two_routes_through_the_same_physical_port_are_reported_as_shared)};

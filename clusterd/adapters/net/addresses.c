@@ -83,8 +83,8 @@ static bool has_vm_network(void *ctx, const char *name)
     return access(path, F_OK) == 0;
 }
 
-/* Reads the bridge of a libvirt network from its status file. Returns false if the network has no bridge. */
-static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
+/* Reads the interface name that follows `prefix` in a libvirt network's status file. */
+static bool find_network_device(const char *network, const char *prefix, char device[IF_NAMESIZE])
 {
     char line[sizeof LIBVIRT_NETWORKS + 300];
     AUTO_FCLOSE FILE *f = NULL;
@@ -92,7 +92,9 @@ static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
     (void)snprintf(line, sizeof line, LIBVIRT_NETWORKS "/%s.xml", network);
     f = fopen(line, "re");
     while (f != NULL && fgets(line, sizeof line, f) != NULL) {
-        if (sscanf(line, " <bridge name='%15[^']", bridge) == 1) {
+        const char *found = strstr(line, prefix);
+
+        if (found != NULL && sscanf(found + strlen(prefix), "%15[^']", device) == 1) {
             return true;
         }
     }
@@ -103,7 +105,24 @@ static bool find_bridge_of_vm_network(void *ctx, const char *vm_network, char br
 {
     (void)ctx;
     return sscanf(vm_network, "bridge:%15s", bridge) == 1 ||
-           (strncmp(vm_network, "network:", 8) == 0 && find_bridge(vm_network + 8, bridge));
+           (strncmp(vm_network, "network:", 8) == 0 &&
+            find_network_device(vm_network + 8, "<bridge name='", bridge));
+}
+
+static bool find_macvtap_parent(const char *vm_network, char device[IF_NAMESIZE])
+{
+    return sscanf(vm_network, "device:%15[^/]", device) == 1 ||
+           (strncmp(vm_network, "network:", 8) == 0 &&
+            find_network_device(vm_network + 8, "<interface dev='", device));
+}
+
+static uint32_t get_mtu(void *ctx, const char *vm_network)
+{
+    char device[IF_NAMESIZE];
+
+    return find_bridge_of_vm_network(ctx, vm_network, device) || find_macvtap_parent(vm_network, device)
+               ? (uint32_t)carrier_mtu(CARRIER_SYSFS, device)
+               : 0;
 }
 
 static uint32_t get_stp_delay_ms(void *ctx, const char *vm_network)
@@ -134,5 +153,6 @@ void addresses_init_network_port(struct network_port *out)
                                  .uplink = get_uplink_state,
                                  .bridge = find_bridge_of_vm_network,
                                  .stp_delay_ms = get_stp_delay_ms,
+                                 .mtu = get_mtu,
                                  .wiring = addresses_find_wiring};
 }

@@ -9,6 +9,7 @@
 #include "core/fence/paths.h"
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
+#include "core/guest/mtu.h"
 #include "core/node/hung_libvirt.h"
 #include "core/vm/blocker.h"
 #include "core/vm/condition.h"
@@ -299,6 +300,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_VM_CONDITION] = REACH_SUBJECT,
     [EV_VM_CHECK] = REACH_SUBJECT,
     [EV_NODE_UPLINKS] = REACH_CLUSTER,
+    [EV_NODE_MTUS] = REACH_CLUSTER,
     [EV_NODE_STORAGE] = REACH_CLUSTER,
     [EV_CMD_WITNESS_ADD] = REACH_NAMED,
     [EV_NODE_ARMED] = REACH_NAMED,
@@ -436,6 +438,7 @@ static int dispatch(struct apply *a)
         [EV_VM_CHECK] = apply_app_check_result,
         [EV_NODE_UPLINKS] = apply_node_uplinks,
         [EV_NODE_STP] = apply_node_stp,
+        [EV_NODE_MTUS] = apply_node_mtus,
         [EV_NODE_START_TEST] = apply_node_start_test,
         [EV_NODE_LUNS] = apply_node_luns,
         [EV_NODE_STORAGE] = apply_node_storage,

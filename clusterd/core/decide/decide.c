@@ -5,6 +5,7 @@
 #include "core/decide/decide.h"
 #include "core/exclusive/exclusive.h"
 #include "core/fence/disk_fence.h"
+#include "core/guest/mtu.h"
 #include "core/volume/lost_path.h"
 #include "core/op/disk_change.h"
 #include "core/node/start_test.h"
@@ -41,6 +42,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
     d->live_closed = live_migration_excluded_nodes(s);
     d->to_update = rolling_pending_nodes(s);
     d->room_op = room_running_op(s);
+    d->mtus_differ = mtus_differ(s);
     d->placed = malloc((s->vms + 1) * sizeof(struct vm *));
     if (d->placed == NULL) {
         d->rc = RC_NO_MEMORY;

@@ -5,6 +5,7 @@
 #include "core/placement/impl.h"
 #include "core/rolling/rolling.h"
 #include "core/shutdown/shutdown.h"
+#include "core/vm/readiness.h"
 
 #include <string.h>
 
@@ -54,7 +55,7 @@ static node_set avoid_last_resorts(const struct decide *d, const struct volume *
     for (unsigned i = 0; i < d->s->vms; i++) {
         if (vm_on_volume_should_run(d->s->vm[i], v)) {
             doubtful |= place_doubtful_nodes(d, d->s->vm[i]);
-            degraded |= d->s->vm[i]->readiness.reporters[FINDING_DEGRADED];
+            degraded |= readiness_degraded_nodes(d, d->s->vm[i]);
         }
     }
     return avoid_if_possible(avoid_if_possible(nodes, doubtful), degraded);

@@ -7,6 +7,7 @@
 #include "core/fence/fence.h"
 #include "core/guest/crash.h"
 #include "core/guest/guest.h"
+#include "core/guest/mtu.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/node/start_test.h"
@@ -576,6 +577,8 @@ static bool describe_node_event(const struct state *s, const struct event *e, ch
         start_test_describe_event(e, name, out, size);
     } else if (e->kind == EV_NODE_LUNS) {
         (void)luns_describe_event(s, e, out, size);
+    } else if (e->kind == EV_NODE_MTUS) {
+        mtu_describe_event(e, name, out, size);
     } else if (e->kind == EV_NODE_STP) {
         char delayed[TEXT_SIZE];
 

@@ -2,6 +2,7 @@
 
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
+#include "core/guest/mtu.h"
 #include "core/node/zone.h"
 #include "core/op/create.h"
 #include "core/vm/images.h"
@@ -64,7 +65,8 @@ node_set optimize_acceptable_targets_for_vm(const struct decide *d, const struct
 {
     return member_nodes_with_no_more_members_than(vm, vm->claim[0].node) &
            zone_nodes_with_no_more_peers_than(d->s, vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm) &
-           ~place_doubtful_nodes(d, vm) & ~vm->readiness.reporters[FINDING_DEGRADED];
+           ~place_doubtful_nodes(d, vm) & ~vm->readiness.reporters[FINDING_DEGRADED] &
+           ~mtu_nodes_barred_from_move(d, vm);
 }
 
 /* Whether the wall clock time since_ms is less than span_ms ago. A future time, which occurs after the

@@ -1,6 +1,7 @@
 /* tables.c - the fields of networks, VLANs, volumes, fence devices, alerts, rules, sites, roles and nodes. */
 #include "core/codec/codec.h"
 #include "core/guest/guest.h"
+#include "core/guest/mtu.h"
 #include "core/network/network.h"
 #include "core/network/vlan.h"
 #include "core/role.h"
@@ -472,6 +473,7 @@ static const struct field node_fields[] = {
     {MEMBER(node, failure.index), .level = 10},
     {MEMBER(node, failure.time_ms), .level = 10},
     {MEMBER(node, failure.lasts), .level = 10},
+    {MEMBER(node, uplinks.mtus), .level = MTU_LEVEL},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 

@@ -259,7 +259,7 @@ static bool keeps_its_networks(const struct decide *d, const struct vm *vm, uint
 void place_warn_about_node(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     uplink_warn_if_lost(s, vm, node, why);
-    readiness_warn_if_degraded(vm, node, why);
+    readiness_warn_if_degraded(s, vm, node, why);
 }
 
 bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, const struct place *p, bool *soon,
@@ -414,8 +414,8 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
         nodes &= ~vm_nodes_without_uplink(d, vm);
         *ground = GROUND_UPLINK;
     }
-    if (avoid_if_possible(nodes, vm->readiness.reporters[FINDING_DEGRADED]) != nodes) {
-        nodes &= ~vm->readiness.reporters[FINDING_DEGRADED];
+    if (avoid_if_possible(nodes, readiness_degraded_nodes(d, vm)) != nodes) {
+        nodes &= ~readiness_degraded_nodes(d, vm);
         *ground = GROUND_NOT_DEGRADED;
     }
     if (vm->claims == 1 && decide_ready(d, vm->claim[0].node)) {

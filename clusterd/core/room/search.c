@@ -33,8 +33,9 @@ struct resident {
     uint32_t priority;
     bool displaceable;
     bool taken; /* it has a step */
-    bool has_targets;
-    node_set targets; /* of a live migration, apart from capacity and `apart` rules */
+    /* Of a live migration, apart from capacity and `apart` rules; by decide.may_shrink_mtus. */
+    bool has_targets[2];
+    node_set targets[2];
 };
 
 struct room_search {
@@ -120,19 +121,20 @@ static node_set targets_of(struct room_search *r, struct resident *v)
 {
     const struct decide *d = r->d;
     const struct vm *vm = v->vm;
+    node_set *targets = &v->targets[d->may_shrink_mtus];
 
-    if (!v->has_targets && vm->tries == 0 && vm->condition == CONDITION_NORMAL &&
+    if (!v->has_targets[d->may_shrink_mtus] && vm->tries == 0 && vm->condition == CONDITION_NORMAL &&
         optimize_may_rebalance_vm(d, vm)) {
-        v->targets = place_reachable(d, vm) & vm_cpu_compatible_nodes(d->s, vm) &
-                     optimize_acceptable_targets_for_vm(d, vm) & ~d->live_closed & ~d->unsteady &
-                     ~live_migration_unreachable_nodes(d, vm->claim[0].node) &
-                     ~state_nodes_with_same_host_uuid(d->s, vm->claim[0].node) & ~vm_claim_set(vm);
+        *targets = place_reachable(d, vm) & vm_cpu_compatible_nodes(d->s, vm) &
+                   optimize_acceptable_targets_for_vm(d, vm) & ~d->live_closed & ~d->unsteady &
+                   ~live_migration_unreachable_nodes(d, vm->claim[0].node) &
+                   ~state_nodes_with_same_host_uuid(d->s, vm->claim[0].node) & ~vm_claim_set(vm);
     }
-    v->has_targets = true;
-    if (v->targets == 0 || vm->rules == 0) {
-        return v->targets & ~r->lost;
+    v->has_targets[d->may_shrink_mtus] = true;
+    if (*targets == 0 || vm->rules == 0) {
+        return *targets & ~r->lost;
     }
-    return v->targets & ~r->lost & ~place_kept_apart(vm);
+    return *targets & ~r->lost & ~place_kept_apart(vm);
 }
 
 static bool guest_cluster_keeps_majority(const struct room_search *r, const struct vm *vm)
@@ -588,11 +590,18 @@ bool room_search_place(struct decide *d, const struct unit *u)
             best = other;
         }
     }
+    if (best.method == NULL && u->down && d->mtus_differ) { /* L1: no VM stays down for another's MTU */
+        d->may_shrink_mtus = true;
+        best = find_best_attempt(r, nodes, need);
+    }
+    if (best.method != NULL) {
+        (void)run_method(r, best.method, best.node, need);
+    }
+    d->may_shrink_mtus = false;
     if (best.method == NULL) {
         r->failed = u->ruled ? r->failed : *u;
         return false;
     }
-    (void)run_method(r, best.method, best.node, need);
     add_arrivals(r, u, best.node, need);
     if (r->steps + r->arrivals > PAIRS_MAX) {
         remove_steps_from(r, r->mark);

@@ -5,6 +5,7 @@
 
 #include "common/image_list.h"
 #include "core/guest/guest.h"
+#include "core/guest/mtu.h"
 #include "core/op/op.h"
 
 #define VMS_PER_EVENT 500
@@ -166,7 +167,12 @@ int readiness_apply_report(struct apply *a, struct vm *vm)
 
 /* ---- placement ---- */
 
-node_set readiness_nodes_barred_from_move(const struct decide *d, const struct vm *vm)
+node_set readiness_degraded_nodes(const struct decide *d, const struct vm *vm)
+{
+    return vm->readiness.reporters[FINDING_DEGRADED] | mtu_last_resorts(d, vm);
+}
+
+static node_set barred_by_findings(const struct decide *d, const struct vm *vm)
 {
     node_set barred = vm->readiness.reporters[FINDING_UNFIT_HOST];
     const node_set degraded = vm->readiness.reporters[FINDING_DEGRADED];
@@ -181,9 +187,15 @@ node_set readiness_nodes_barred_from_move(const struct decide *d, const struct v
     return barred & ~vm_claim_set(vm);
 }
 
+node_set readiness_nodes_barred_from_move(const struct decide *d, const struct vm *vm)
+{
+    return barred_by_findings(d, vm) | mtu_nodes_barred_from_move(d, vm);
+}
+
 bool readiness_bars_move(const struct decide *d, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     const struct vm_readiness *r = &vm->readiness;
+    char mtu[TEXT_SIZE];
 
     if ((readiness_nodes_barred_from_move(d, vm) & NODE_BIT(node)) == 0) {
         return false;
@@ -193,18 +205,20 @@ bool readiness_bars_move(const struct decide *d, const struct vm *vm, uint32_t n
     } else {
         text_format(why, TEXT_SIZE,
                     "the VM would be degraded there: %.300s; fix that, or add --ignore-uplink",
-                    r->finding[FINDING_DEGRADED]);
+                    mtu_describe_shortfall(d->s, vm, node, mtu) ? mtu : r->finding[FINDING_DEGRADED]);
     }
     return true;
 }
 
-void readiness_warn_if_degraded(const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+void readiness_warn_if_degraded(const struct state *s, const struct vm *vm, uint32_t node,
+                                char why[TEXT_SIZE])
 {
-    size_t len = strlen(why);
+    char mtu[TEXT_SIZE];
+    bool is_small = mtu_describe_shortfall(s, vm, node, mtu);
 
-    if ((vm->readiness.reporters[FINDING_DEGRADED] & NODE_BIT(node)) != 0) {
-        text_format(why + len, TEXT_SIZE - len, "; warning: the VM is degraded there: %s",
-                    vm->readiness.finding[FINDING_DEGRADED]);
+    if (is_small || (vm->readiness.reporters[FINDING_DEGRADED] & NODE_BIT(node)) != 0) {
+        text_append(why, TEXT_SIZE, "; warning: the VM is degraded there: %s",
+                    is_small ? mtu : vm->readiness.finding[FINDING_DEGRADED]);
     }
 }
 

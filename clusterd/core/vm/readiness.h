@@ -32,12 +32,15 @@ const char *readiness_finding(const struct state *s, const struct vm *vm, enum s
 
 /* ---- placement ---- */
 
-/* Returns the nodes to which a finding forbids moving the VM now. */
+/* Returns the nodes where the VM would be degraded, by a finding or a small MTU (guest/mtu.h). */
+node_set readiness_degraded_nodes(const struct decide *d, const struct vm *vm);
+/* Returns the nodes to which a finding or the MTU forbids moving the VM now. */
 node_set readiness_nodes_barred_from_move(const struct decide *d, const struct vm *vm);
 /* The same for one node, with the reason. */
 bool readiness_bars_move(const struct decide *d, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
 /* Appends a warning to the reason for choosing the node, if the VM lacks something there. */
-void readiness_warn_if_degraded(const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
+void readiness_warn_if_degraded(const struct state *s, const struct vm *vm, uint32_t node,
+                                char why[TEXT_SIZE]);
 
 /* ---- alerts ---- */
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/guest/guest.h"
+#include "core/guest/mtu.h"
 #include "shell/host/bridges.h"
 
 #define INTERVAL_MS 5000 /* half of the minimum network_loss_ms */
@@ -45,6 +46,37 @@ static void report_stp_delay_if_changed(const struct survey *s)
     }
     (void)propose_event_about_subject(s->u->proposals, "", &report,
                                       report.num != 0 ? s->found.delayed : NULL);
+}
+
+static void record_mtu(void *arg, const char *name)
+{
+    struct survey *s = arg;
+    const struct network_port *port = &s->u->base->cfg.networks;
+    uint32_t mtu = mtu_in_list(s->found.mtus, name) == 0 ? port->mtu(port->ctx, name) : 0;
+    char line[NAME_SIZE + 16];
+
+    if (mtu != 0) {
+        text_format(line, sizeof line, "%s=%u", name, mtu);
+        append_line(s->found.mtus, sizeof s->found.mtus, line);
+    }
+}
+
+static void report_mtus_if_changed(struct survey *s)
+{
+    const struct state *st = s->u->local->st;
+
+    if (st->level < MTU_LEVEL || s->u->base->cfg.networks.mtu == NULL ||
+        proposal_waits(s->u->proposals, EV_NODE_MTUS)) {
+        return;
+    }
+    bridges_for_each_vm_network(st, record_mtu, s);
+    for (unsigned i = 0; i < st->vms; i++) {
+        mtu_for_each_macvtap_parent(st->vm[i], record_mtu, s);
+    }
+    if (strcmp(s->found.mtus, s->self->uplinks.mtus) != 0) {
+        (void)propose_event_about_subject(s->u->proposals, "", &(struct event){.kind = EV_NODE_MTUS},
+                                          s->found.mtus[0] != '\0' ? s->found.mtus : NULL);
+    }
 }
 
 static bool has_had_uplink(const struct uplinks *u, uint64_t network_name_hash)
@@ -102,6 +134,7 @@ static void uplinks_check_if_due(void *module)
                                           s.found.lost[0] != '\0' ? s.found.lost : NULL);
     }
     report_stp_delay_if_changed(&s);
+    report_mtus_if_changed(&s);
 }
 
 bool uplinks_local_vm_has_lost_one(const struct base *base, const struct state *st)

@@ -1,5 +1,6 @@
 /*
- * uplinks.h - reports which VM networks have lost their uplink on this host.
+ * uplinks.h - reports which VM networks have lost their uplink on this host, and their STP delays and
+ * MTUs.
  *
  * A bridge has lost its uplink if none of its physical ports has a carrier, or if its last physical port
  * was removed. A bridge that never had a physical port is assumed to be host-only.
