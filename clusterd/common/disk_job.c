@@ -24,7 +24,7 @@ bool disk_job_find(const char *status_xml, char job[DISK_JOB_SIZE])
             type = scan.value;
             length = word_length(&scan);
         } else if (strcmp(scan.path, JOB "/disk@dst") == 0) {
-            (void)snprintf(job, DISK_JOB_SIZE, "%.*s %.*s", length, type, word_length(&scan), scan.value);
+            (void)snprintf(job, DISK_JOB_SIZE, "%.*s:%.*s", length, type, word_length(&scan), scan.value);
             return true;
         }
     }
@@ -33,14 +33,14 @@ bool disk_job_find(const char *status_xml, char job[DISK_JOB_SIZE])
 
 static bool has_type(const char *job, const char *type)
 {
-    return strncmp(job, type, strlen(type)) == 0 && job[strlen(type)] == ' ';
+    return strncmp(job, type, strlen(type)) == 0 && job[strlen(type)] == ':';
 }
 
 static const char *disk_of(const char *job)
 {
-    const char *space = strchr(job, ' ');
+    const char *colon = strchr(job, ':');
 
-    return space != NULL ? space + 1 : "DISK";
+    return colon != NULL ? colon + 1 : "DISK";
 }
 
 void disk_job_describe(const char *job, char *out, size_t size)
@@ -49,7 +49,7 @@ void disk_job_describe(const char *job, char *out, size_t size)
         (void)snprintf(out, size, "another program's backup is running on disk %s", disk_of(job));
         return;
     }
-    (void)snprintf(out, size, "a block job (%.*s) is running on disk %s", (int)strcspn(job, " "), job,
+    (void)snprintf(out, size, "a block job (%.*s) is running on disk %s", (int)strcspn(job, ":"), job,
                    disk_of(job));
 }
 
@@ -59,11 +59,11 @@ void disk_job_remedy(const char *job, const char *vm, char *out, size_t size)
         (void)snprintf(out, size,
                        "wait for the backup (virsh domjobinfo %s), or abort it: virsh domjobabort %s", vm,
                        vm);
-    } else if (has_type(job, "copy") || has_type(job, "active-commit")) { /* these never end by themselves */
-        (void)snprintf(out, size,
-                       "wait for the program that started the job, or end the job: virsh blockjob %s %s with "
-                       "--pivot or --abort",
-                       vm, disk_of(job));
+    } else if (has_type(job, "active-commit")) {
+        (void)snprintf(
+            out, size,
+            "wait for the program that started the job, or finish it: virsh blockjob %s %s --pivot", vm,
+            disk_of(job));
     } else {
         (void)snprintf(out, size, "wait for the job, or abort it: virsh blockjob %s %s --abort", vm,
                        disk_of(job));

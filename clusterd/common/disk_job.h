@@ -2,7 +2,7 @@
  * disk_job.h - a libvirt block job or backup on a running VM's disks. libvirt neither migrates nor saves the
  * VM until the job has ended.
  *
- * Agents and the state name a job as "TYPE DISK", with libvirt's words: "active-commit vda".
+ * Agents and the state name a job as "TYPE:DISK", with libvirt's words: "active-commit:vda".
  */
 #ifndef CLUSTERD_COMMON_DISK_JOB_H
 #define CLUSTERD_COMMON_DISK_JOB_H

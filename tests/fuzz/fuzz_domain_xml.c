@@ -2,6 +2,7 @@
  * it would take again; the agents refuse it with a reason, or have a VM that follows its running disks. */
 #include "tests/fuzz/fuzz.h"
 
+#include "common/disk_job.h"
 #include "common/xml_scan.h"
 #include "domain/admit.h"
 #include "domain/follow.h"
@@ -193,10 +194,12 @@ static void as_the_core(const char *text, size_t size)
 {
     char *xml = strndup(text, size);
     const char *end = xml + strlen(xml);
+    char job[DISK_JOB_SIZE];
 
     for (struct xml_scan scan = {.at = xml}; xml_scan_next(&scan);) {
         assert(scan.value >= xml && scan.value + scan.length <= end);
     }
+    assert(!disk_job_find(xml, job) || strchr(job, ':') != NULL);
     free(xml);
 }
 

@@ -485,8 +485,8 @@ static void a_block_job_is_reported_but_is_not_a_blocker(void **state)
     (void)state;
     running(&k);
     kit_end(&k, begin_look(&k), 0, REV);
-    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\ndisk_job: copy vda\n");
-    assert_string_equal(web(&k)->disk_job, "copy vda");
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\ndisk_job: copy:vda\n");
+    assert_string_equal(web(&k)->disk_job, "copy:vda");
     assert_string_equal(web(&k)->fixed, "");
     kit_end(&k, begin_look(&k), 0, REV);
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");

@@ -126,7 +126,7 @@ void mtu_for_each_macvtap_parent(const struct vm *vm, void (*cb)(void *arg, cons
 
 /* ---- comparing them ---- */
 
-/* The node that runs the VM, or ran it last. Index 0 is no node, and has no report. */
+/* The node that runs the VM, or ran it last. Without one, this is the empty report at index 0. */
 static const char *own_mtus(const struct state *s, const struct vm *vm)
 {
     return s->node[vm->claims != 0 ? vm->claim[0].node : vm->owner].uplinks.mtus;
