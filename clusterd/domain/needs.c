@@ -256,7 +256,6 @@ static const struct row {
     {"interface", "network", "source@network", NEED_NETWORK, "the VM's network", NULL},
     {"interface", "bridge", "source@bridge", NEED_NETDEV, "the VM's bridge", NULL},
     {"interface", "direct", "source@dev", NEED_NETDEV, "the VM's network device", NULL},
-    {"interface", "vhostuser", "source@path", NEED_PATH, "the VM's vhost-user socket", NULL},
     {"interface", "vdpa", "source@dev", NEED_PATH, "the VM's vDPA device", FIXED_DEVICE},
     {"interface", "ethernet", "script@path", NEED_FILE, "the VM's network script", NULL},
     {"hostdev", "mdev", "source/address@uuid", NEED_MDEV, "the VM's mediated device", FIXED_DEVICE},
@@ -312,16 +311,22 @@ static void add_device_needs_from_table(struct needs_collector *t, xmlNode *devi
     }
 }
 
-/* Adds the UNIX socket of a character device. QEMU either creates the socket or connects to an existing
- * one. */
+/* Adds the UNIX socket of a character device or a vhost-user interface. QEMU either creates the socket or
+ * connects to an existing one. */
 static void add_socket_need(struct needs_collector *t, xmlNode *n)
 {
     const char *mode = value_at_path(t, n, "source@mode"), *path = value_at_path(t, n, "source@path");
+    const char *type = value_at_path(t, n, "@type");
 
-    if (is_char_device((const char *)n->name) && path[0] == '/' &&
-        strcmp(value_at_path(t, n, "@type"), "unix") == 0) {
+    if (path[0] != '/') {
+        return;
+    }
+    if (is_char_device((const char *)n->name) && strcmp(type, "unix") == 0) {
         (void)add_need(t, n, strcmp(mode, "connect") == 0 ? NEED_PATH : NEED_PARENT,
                        "the VM's character device socket", path);
+    } else if (xml_is_named(n, "interface") && strcmp(type, "vhostuser") == 0) {
+        (void)add_need(t, n, strcmp(mode, "server") == 0 ? NEED_PARENT : NEED_PATH,
+                       "the VM's vhost-user socket", path);
     }
 }
 
