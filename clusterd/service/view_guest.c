@@ -66,11 +66,8 @@ static void put_mtu_problem(const struct view *v, const struct vm *vm, node_set 
 static void put_mtu_problems(const struct view *v, struct json_object *list)
 {
     const size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
-    node_set online = 0;
+    const node_set online = view_nodes_online(v->s);
 
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        online |= state_node(v->s, id) != NULL && v->s->node[id].state == NODE_ONLINE ? NODE_BIT(id) : 0;
-    }
     for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
         const struct vm *vm = v->s->vm[i];
         node_set small =

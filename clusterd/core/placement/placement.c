@@ -402,6 +402,7 @@ node_set place_doubtful_nodes(const struct decide *d, const struct vm *vm)
 uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, const struct vm *vm,
                     enum place_ground *ground)
 {
+    const node_set degraded = readiness_degraded_nodes(d, vm);
     uint32_t best, was = vm->owner;
     enum place_ground rated;
 
@@ -414,8 +415,8 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
         nodes &= ~vm_nodes_without_uplink(d, vm);
         *ground = GROUND_UPLINK;
     }
-    if (avoid_if_possible(nodes, readiness_degraded_nodes(d, vm)) != nodes) {
-        nodes &= ~readiness_degraded_nodes(d, vm);
+    if (avoid_if_possible(nodes, degraded) != nodes) {
+        nodes &= ~degraded;
         *ground = GROUND_NOT_DEGRADED;
     }
     if (vm->claims == 1 && decide_ready(d, vm->claim[0].node)) {
