@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #include "common/cleanup.h"
 #include "common/file_io.h"
@@ -89,12 +91,22 @@ static void visit_paths_below(struct survey *s, const char *sysfs_dir, unsigned 
     }
 }
 
+static char *find_sysfs_dir(const char *disk)
+{
+    char link[64];
+    struct stat st;
+
+    if (stat(disk, &st) != 0 || !S_ISBLK(st.st_mode)) {
+        return NULL;
+    }
+    (void)snprintf(link, sizeof link, "/sys/dev/block/%u:%u", major(st.st_rdev), minor(st.st_rdev));
+    return realpath(link, NULL);
+}
+
 /* The disk's name can lead to one path of a multipath device, whose other paths are then visited too. */
 static void visit_paths(struct survey *s, const char *disk, visit_fn *visit)
 {
-    AUTO_FREE char *node = realpath(disk, NULL);
-    g_autofree char *link = node != NULL ? g_strconcat("/sys/class/block", strrchr(node, '/'), NULL) : NULL;
-    AUTO_FREE char *sysfs_dir = link != NULL ? realpath(link, NULL) : NULL;
+    AUTO_FREE char *sysfs_dir = find_sysfs_dir(disk);
     g_autoptr(GPtrArray) holders = sysfs_dir != NULL ? list_related(sysfs_dir, "holders") : NULL;
 
     if (holders != NULL) {

@@ -60,18 +60,18 @@ repair() { echo "${1-a1} - ${2-$disk}" | host repair-paths; }
 keys() { sg_persist -n -i -k "/dev/$peer"; }
 as_peer() { sg_turs "/dev/$peer" >/dev/null; sg_persist -n -o "$@" "/dev/$peer"; }
 
-expect() { # TITLE ANSWER PATTERN...: a pattern that begins with ! must not match
-    title=$1 answer=$2 verdict=ok
+expect() { # TITLE OUTPUT PATTERN...: a pattern that begins with ! must not match
+    title=$1 output=$2 verdict=ok
     shift 2
     for pattern; do
         case $pattern in
-            !*) ! echo "$answer" | grep -q "${pattern#!}" ;;
-            *) echo "$answer" | grep -q "$pattern" ;;
+            !*) ! echo "$output" | grep -q "${pattern#!}" ;;
+            *) echo "$output" | grep -q "$pattern" ;;
         esac || verdict="FAILED at '$pattern'"
     done
     if [ "$verdict" = ok ]; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
     echo "$title: $verdict"
-    echo "$answer" | sed 's/^/    /'
+    echo "$output" | sed 's/^/    /'
 }
 
 ifconfig lo up
@@ -98,7 +98,7 @@ expect "the check names it and changes nothing" "$(check "$fingerprint"; writes 
     "unregistered: path $two to '$disk'" "!fingerprint" "!unwritable" "^no"
 echo offline >"/sys/block/$two/device/state"
 answer=$(check)
-expect "a path that is down is skipped" "$answer" "!unregistered" "fingerprint:"
+expect "a path that is down is skipped" "$answer" "multipath: yes" "!unregistered" "fingerprint:"
 echo running >"/sys/block/$two/device/state"
 expect "and tested when it returns" "$(check "$(echo "$answer" | sed -n 's/fingerprint: //p')")" "unregistered: path $two"
 echo 0 >"$config/core/fileio_0/lun/attrib/emulate_pr"
@@ -113,15 +113,17 @@ for fence in fence_scsi fence_mpath; do
     expect "$fence: the holder reboots, and has new sessions" "$(sg_persist -n -i -r "/dev/$peer"; agent $fence on a1)" \
         "Key=0xa1" "Success"
     check | sed 's/^/    before the repair: /'
-    expect "$fence: all paths are then registered" "$(repair; check; writes "$one" "$two")" "!unregistered" "yes yes"
+    expect "$fence: all paths are then registered" "$(repair; check; writes "$one" "$two")" "multipath: yes" \
+        "!unregistered" "yes yes"
 done
 one=$(login host 1)
 [ -n "$two" ] || { dmesg | tail -20; exit; }
 map "$one" "$two"
 expect "fence_mpath with one old session" "$(agent fence_mpath on a1)" "Success"
 check | sed 's/^/    before the repair: /'
-expect "all paths are then registered" "$(repair; check; writes "$one" "$two")" "!unregistered" "yes yes"
-expect "the key that fence_scsi has stored" "$(echo "- - $disk" | host check-paths)" "fingerprint:" "!unregistered"
+expect "all paths are then registered" "$(repair; check; writes "$one" "$two")" "multipath: yes" "!unregistered" \
+    "yes yes"
+expect "the key that fence_scsi has stored" "$(echo "- - $disk" | host check-paths)" "multipath: yes" "!unregistered"
 expect "fence_mpath fences the peer" "$(agent fence_mpath off b2; writes "$peer")" "Powered OFF" "^no"
 
 as_peer --register-ignore --param-sark=b2

@@ -133,7 +133,10 @@ static void forget_fingerprints(void *module)
 {
     struct key_paths *k = module;
 
-    g_clear_pointer(&k->fingerprints, g_hash_table_unref);
+    if (k->fingerprints != NULL) {
+        g_hash_table_unref(k->fingerprints);
+        k->fingerprints = NULL;
+    }
 }
 
 static void start_check(struct key_paths *k, const struct fence_device *f)
