@@ -636,6 +636,7 @@
 {"fence-remove rejected: fence device _ is currently fencing a node", true},
 {"fence-remove rejected: fence device _ does not exist", true},
 {"fence-seen rejected: *", true},
+{"fence-paths rejected: *|job rejected: *cannot repair a path*", true},
 {"fence-refuted rejected: *", true},
 {"node-fence rejected: fence device _ is not confirmed to work for *", true},
 {"op-end operation: fence device _ is not confirmed to work for *", true},
