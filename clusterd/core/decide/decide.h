@@ -94,7 +94,7 @@ struct decide {
     node_set to_update;             /* nodes that a rolling update will drain */
     node_set no_uplink;             /* nodes where a network of VMs has no uplink */
     bool mtus_differ;               /* between the nodes (guest/mtu.h) */
-    bool may_shrink_mtus;           /* a search for room has found no other way to restart a VM */
+    bool may_degrade;               /* a search for room has found no other way to restart a VM */
     node_set failing_start_test;    /* nodes that cannot start some profile (node/start_test.h) */
     node_set fencing;               /* lost nodes that will soon be fenced, or reset by their watchdog */
     uint32_t releasing;             /* C8: starts wait for the release of this node's locks; 0: none */

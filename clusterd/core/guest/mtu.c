@@ -184,29 +184,10 @@ node_set mtu_last_resorts(const struct decide *d, const struct vm *vm)
     return d->mtus_differ ? nodes_below(d->s, vm, d->open, needed_mtu) : 0;
 }
 
-/* L1, L3: a plan shrinks a VM's MTU only if another VM would otherwise stay down (room/search.c). */
-static bool moves_to_make_room(const struct decide *d, const struct vm *vm)
-{
-    const struct op *o = state_op(d->s, vm->op);
-
-    return d->may_shrink_mtus || vm->room.action == ROOM_MIGRATE ||
-           (o != NULL && d->room_op != NULL && o->parent == d->room_op->id);
-}
-
-static bool may_shrink(const struct decide *d, const struct vm *vm)
-{
-    const uint32_t from = vm->claim[0].node;
-
-    if (d->s->node[from].state != NODE_ONLINE || vm_find_network_without_uplink(d->s, vm, from) != NULL) {
-        return true; /* a small MTU is better than no network */
-    }
-    return vm_move_is_last_resort(d, vm) || moves_to_make_room(d, vm);
-}
-
 node_set mtu_nodes_barred_from_move(const struct decide *d, const struct vm *vm)
 {
-    if (!d->mtus_differ || vm->claims == 0 || may_shrink(d, vm)) {
-        return 0;
+    if (!d->mtus_differ || vm_find_network_without_uplink(d->s, vm, vm->claim[0].node) != NULL) {
+        return 0; /* a small MTU is better than no network */
     }
     return nodes_below(d->s, vm, d->open & ~vm_claim_set(vm), usable_mtu);
 }

@@ -18,6 +18,7 @@
 #include "core/rolling/drill.h"
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
+#include "core/vm/readiness.h"
 #include "core/volume/lost_path.h"
 
 #define SHUTDOWN_GUESS_MS 30000
@@ -33,7 +34,7 @@ struct resident {
     uint32_t priority;
     bool displaceable;
     bool taken; /* it has a step */
-    /* Of a live migration, apart from capacity and `apart` rules; by decide.may_shrink_mtus. */
+    /* Of a live migration, apart from capacity and `apart` rules; by decide.may_degrade. */
     bool has_targets[2];
     node_set targets[2];
 };
@@ -51,7 +52,8 @@ struct room_search {
     node_set lost;
     uint32_t limit; /* no plan displaces a VM of this priority or above */
     unsigned work;
-    struct unit failed; /* the last one without rules for which no plan exists */
+    bool has_barred_targets; /* some resident might get more targets with decide.may_degrade */
+    struct unit failed;      /* the last one without rules for which no plan exists */
     /* Of the unit that is being placed. */
     const struct vm *serves;
     uint32_t below;
@@ -121,16 +123,17 @@ static node_set targets_of(struct room_search *r, struct resident *v)
 {
     const struct decide *d = r->d;
     const struct vm *vm = v->vm;
-    node_set *targets = &v->targets[d->may_shrink_mtus];
+    node_set *targets = &v->targets[d->may_degrade];
 
-    if (!v->has_targets[d->may_shrink_mtus] && vm->tries == 0 && vm->condition == CONDITION_NORMAL &&
+    if (!v->has_targets[d->may_degrade] && vm->tries == 0 && vm->condition == CONDITION_NORMAL &&
         optimize_may_rebalance_vm(d, vm)) {
+        r->has_barred_targets |= readiness_nodes_barred_from_move(d, vm) != 0;
         *targets = place_reachable(d, vm) & vm_cpu_compatible_nodes(d->s, vm) &
                    optimize_acceptable_targets_for_vm(d, vm) & ~d->live_closed & ~d->unsteady &
                    ~live_migration_unreachable_nodes(d, vm->claim[0].node) &
                    ~state_nodes_with_same_host_uuid(d->s, vm->claim[0].node) & ~vm_claim_set(vm);
     }
-    v->has_targets[d->may_shrink_mtus] = true;
+    v->has_targets[d->may_degrade] = true;
     if (*targets == 0 || vm->rules == 0) {
         return *targets & ~r->lost;
     }
@@ -590,14 +593,14 @@ bool room_search_place(struct decide *d, const struct unit *u)
             best = other;
         }
     }
-    if (best.method == NULL && u->down && d->mtus_differ) { /* L1: no VM stays down for another's MTU */
-        d->may_shrink_mtus = true;
+    if (best.method == NULL && u->down && r->has_barred_targets) { /* L1: better degraded than down */
+        d->may_degrade = true;
         best = find_best_attempt(r, nodes, need);
     }
     if (best.method != NULL) {
         (void)run_method(r, best.method, best.node, need);
     }
-    d->may_shrink_mtus = false;
+    d->may_degrade = false;
     if (best.method == NULL) {
         r->failed = u->ruled ? r->failed : *u;
         return false;

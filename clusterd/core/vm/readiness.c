@@ -172,24 +172,30 @@ node_set readiness_degraded_nodes(const struct decide *d, const struct vm *vm)
     return vm->readiness.reporters[FINDING_DEGRADED] | mtu_last_resorts(d, vm);
 }
 
-static node_set barred_by_findings(const struct decide *d, const struct vm *vm)
+/* L1, L3: a plan degrades a VM only if another VM would otherwise stay down (room/search.c). */
+static bool moves_to_make_room(const struct decide *d, const struct vm *vm)
 {
-    node_set barred = vm->readiness.reporters[FINDING_UNFIT_HOST];
-    const node_set degraded = vm->readiness.reporters[FINDING_DEGRADED];
+    const struct op *o = state_op(d->s, vm->op);
 
-    if ((barred | degraded) == 0 || vm->claims == 0 || d->s->node[vm->claim[0].node].state != NODE_ONLINE ||
-        vm_move_is_last_resort(d, vm)) {
-        return 0;
-    }
-    if ((degraded & NODE_BIT(vm->claim[0].node)) == 0) { /* otherwise a move loses nothing */
-        barred |= degraded;
-    }
-    return barred & ~vm_claim_set(vm);
+    return d->may_degrade || vm->room.action == ROOM_MIGRATE ||
+           (o != NULL && d->room_op != NULL && o->parent == d->room_op->id);
 }
 
 node_set readiness_nodes_barred_from_move(const struct decide *d, const struct vm *vm)
 {
-    return barred_by_findings(d, vm) | mtu_nodes_barred_from_move(d, vm);
+    node_set barred = vm->readiness.reporters[FINDING_UNFIT_HOST];
+    const node_set degraded = vm->readiness.reporters[FINDING_DEGRADED];
+
+    if (((barred | degraded) == 0 && !d->mtus_differ) || vm->claims == 0 ||
+        d->s->node[vm->claim[0].node].state != NODE_ONLINE || vm_move_is_last_resort(d, vm)) {
+        return 0;
+    }
+    if (!moves_to_make_room(d, vm)) {
+        barred |=
+            (degraded & NODE_BIT(vm->claim[0].node)) == 0 ? degraded : 0; /* else a move loses nothing */
+        barred |= mtu_nodes_barred_from_move(d, vm);
+    }
+    return barred & ~vm_claim_set(vm);
 }
 
 bool readiness_bars_move(const struct decide *d, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
