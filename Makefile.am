@@ -1,12 +1,11 @@
 # One non-recursive makefile; each directory adds its own fragment.
 AM_CPPFLAGS = -I$(top_srcdir)/clusterd -I$(top_srcdir)/agents -I$(top_srcdir) -D_GNU_SOURCE \
 	$(GLIB_CFLAGS) $(MOUNT_CFLAGS)
-AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS)
+AM_CFLAGS = -std=gnu23 $(WARN_CFLAGS)
 ARFLAGS = cr
 
 EXTRA_DIST = autogen.sh NEWS README.md CONTRIBUTING.md SECURITY.md docs .clang-format .clang-tidy
 CLEANFILES =
-BUILT_SOURCES =
 noinst_LIBRARIES =
 noinst_PROGRAMS =
 sbin_PROGRAMS =

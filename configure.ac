@@ -7,6 +7,15 @@ AM_INIT_AUTOMAKE([1.16 foreign subdir-objects tar-ustar no-dist-gzip dist-xz -Wa
 AM_SILENT_RULES([yes])
 AC_PROG_CC
 AC_USE_SYSTEM_EXTENSIONS
+AC_MSG_CHECKING([whether $CC is GCC 16, clang 22 or later])
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[
+#if __GNUC__ < 16 && (!defined __clang__ || __clang_major__ < 22)
+#error
+#endif
+int unused;]])],
+  [AC_MSG_RESULT([yes])],
+  [AC_MSG_RESULT([no])
+   AC_MSG_ERROR([clusterd is written in C23, and needs GCC 16 or clang 22: put such a gcc first in PATH, or set CC])])
 AM_PROG_AR
 AC_PROG_RANLIB
 AC_PROG_LN_S
@@ -93,19 +102,9 @@ AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [build with gcov 
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])])
 AM_CONDITIONAL([FUZZERS], [test "x$enable_fuzzers" = xyes])
 
-WARN_CFLAGS=
-for flag in -Wall -Wextra -Wpedantic -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
-            -Wcast-qual -Wwrite-strings -Wformat=2 -Wundef -Wvla -Wswitch-enum -Wimplicit-fallthrough \
-            -Wold-style-definition -Wdeclaration-after-statement-off -Wlogical-op -Wduplicated-cond \
-            -Wnull-dereference-off; do
-  case $flag in *-off) continue;; esac
-  save_CFLAGS=$CFLAGS
-  CFLAGS="$CFLAGS -Werror $flag"
-  AC_MSG_CHECKING([whether $CC accepts $flag])
-  AC_COMPILE_IFELSE([AC_LANG_PROGRAM([], [])],
-    [AC_MSG_RESULT([yes]); WARN_CFLAGS="$WARN_CFLAGS $flag"], [AC_MSG_RESULT([no])])
-  CFLAGS=$save_CFLAGS
-done
+WARN_CFLAGS="-Wall -Wextra -Wpedantic -Wshadow -Wmissing-prototypes -Wpointer-arith -Wcast-qual -Wwrite-strings"
+WARN_CFLAGS="$WARN_CFLAGS -Wformat=2 -Wundef -Wvla -Wswitch-enum -Wimplicit-fallthrough"
+AC_CHECK_DECL([__clang__], [], [WARN_CFLAGS="$WARN_CFLAGS -Wlogical-op -Wduplicated-cond"])
 AS_IF([test "x$enable_werror" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 AS_IF([test "x$enable_sanitizers" = xyes],
   [WARN_CFLAGS="$WARN_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer"

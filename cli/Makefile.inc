@@ -217,15 +217,12 @@ libcli_a_SOURCES = \
 	cli/vm/user_data.c \
 	cli/vm/user_data.h \
 	cli/vm/storage.c cli/vm/storage.h
-nodist_libcli_a_SOURCES = cli/configuration_rng.h
 libcli_a_CPPFLAGS = $(clusterctl_CPPFLAGS) $(fence_env)
 libcli_a_CFLAGS = $(clusterctl_CFLAGS)
 
 # The helper that generates the HTML report for `validate --html`.
 pkglibexec_PROGRAMS += cli/validate/page
 cli_validate_page_SOURCES = cli/validate/page.c
-nodist_cli_validate_page_SOURCES = cli/report_xsl.h
-cli_validate_page_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_builddir)/cli
 cli_validate_page_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(XSLT_CFLAGS)
 cli_validate_page_LDADD = $(XML_LIBS) $(XSLT_LIBS)
 
@@ -238,17 +235,6 @@ cli_import_cib_LDADD = libdomain.a libcommon.a $(JSON_LIBS) $(PE_STATUS_LIBS) -l
 clusterctl_CPPFLAGS += -DCLUSTERD_CIB_PROGRAM='"$(pkglibexecdir)/cib"'
 endif
 
-# Files embedded in the programs, so that they need not be installed: xml/NAME.rng becomes the array NAME_rng.
-BUILT_SOURCES += cli/configuration_rng.h cli/report_xsl.h
-CLEANFILES += cli/configuration_rng.h cli/report_xsl.h
-EMBED = $(MKDIR_P) cli && { echo "static const unsigned char $$(basename $@ .h)[] = {"; \
-	od -An -v -tx1 $< | sed 's/ \(..\)/0x\1,/g'; echo '};'; } >$@.tmp && mv $@.tmp $@
-cli/configuration_rng.h: $(top_srcdir)/xml/configuration.rng
-	$(AM_V_GEN)$(EMBED)
-cli/report_xsl.h: $(top_srcdir)/xml/report.xsl
-	$(AM_V_GEN)$(EMBED)
-cli/config/libcli_a-schema.$(OBJEXT): cli/configuration_rng.h
-cli/validate/page-page.$(OBJEXT): cli/report_xsl.h
 dist_man_MANS += cli/clusterctl.8
 bashcompletiondir = $(datadir)/bash-completion/completions
 dist_bashcompletion_DATA = cli/completion/clusterctl

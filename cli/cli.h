@@ -13,7 +13,6 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_COMMAND_LINE_H
 #define CLUSTERD_COMMAND_LINE_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 #define RUN_DAEMON (-1)

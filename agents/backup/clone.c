@@ -105,7 +105,7 @@ static int read_source(struct clone *c, struct err *e)
 {
     struct capture *capture = &c->source.capture;
     struct freeze freeze = {.uuid = c->source.uuid, .includes_windows = c->freezes_windows};
-    AUTO_CLOSE int mark __attribute__((unused)) = captures_mark_as_clone(c->source.uuid);
+    [[maybe_unused]] AUTO_CLOSE int mark = captures_mark_as_clone(c->source.uuid);
     int rc, ended;
 
     capture->moment = capture->unmarked = c->source.keeper == NULL; /* a stopped VM does not write */

@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_AGENTS_BOUNDED_H
 #define CLUSTERD_AGENTS_BOUNDED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

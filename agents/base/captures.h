@@ -13,7 +13,6 @@
 #define CLUSTERD_AGENTS_CAPTURES_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "base/qmp.h"
 #include "common/err.h"

@@ -4,7 +4,6 @@
 #ifndef CLUSTERD_AGENTS_FILES_H
 #define CLUSTERD_AGENTS_FILES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_AGENTS_FREEZE_H
 #define CLUSTERD_AGENTS_FREEZE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct freeze {

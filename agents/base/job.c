@@ -1,7 +1,6 @@
 #include "base/job.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <time.h>
 

@@ -5,7 +5,6 @@
 #define CLUSTERD_AGENTS_JOB_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "base/meter.h"
 

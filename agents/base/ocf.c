@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <glib.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_AGENTS_OCF_H
 #define CLUSTERD_AGENTS_OCF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/agent_protocol.h"

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_AGENTS_PAUSE_H
 #define CLUSTERD_AGENTS_PAUSE_H
 
-#include <stdbool.h>
-
 #include "base/virt.h"
 
 struct pause_reason {

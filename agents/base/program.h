@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_AGENTS_PROGRAM_H
 #define CLUSTERD_AGENTS_PROGRAM_H
 
-#include <stdbool.h>
-
 #include "common/buf.h"
 #include "common/err.h"
 

@@ -8,7 +8,6 @@
 
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/buf.h"

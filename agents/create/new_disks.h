@@ -24,7 +24,6 @@
 #define CLUSTERD_CREATE_NEW_DISKS_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -16,7 +16,6 @@
 #define CLUSTERD_CREATE_PENDING_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_CREATE_PROGRESS_H
 #define CLUSTERD_CREATE_PROGRESS_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 #include "disk/qemu_img.h"
 

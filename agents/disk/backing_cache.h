@@ -10,7 +10,6 @@
 #define CLUSTERD_AGENTS_BACKING_CACHE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -376,7 +376,7 @@ static int write_blocks_or_punch_hole(struct copy *c, enum difference kind, cons
 
 static int copy_changed_blocks_in_chunk(struct copy *c, uint64_t at, size_t len)
 {
-    static _Alignas(COPY_ALIGN) char new[CHUNK], old[CHUNK];
+    static alignas(COPY_ALIGN) char new[CHUNK], old[CHUNK];
     enum difference run = SAME;
     size_t begin = 0;
     int rc = read_chunk(c, c->from, new, len, at);

@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_AGENTS_COPY_DATA_H
 #define CLUSTERD_AGENTS_COPY_DATA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <sys/types.h>

@@ -1,7 +1,6 @@
 #include "disk/declared_encoding.h"
 
 #include <glib.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>

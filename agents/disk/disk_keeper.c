@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -136,9 +135,8 @@ static const char *hash_disk_set(const struct disk_locks *l, char out[DISK_SET_H
 
 /* The keeper's main function. `answer_fd` is a pipe to the agent: the keeper writes an error message to it if
  * the disks are in use, and otherwise just closes it. */
-static void __attribute__((noreturn))
-keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *powered_off_nodes,
-            int answer_fd)
+[[noreturn]] static void keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use,
+                                     const char *powered_off_nodes, int answer_fd)
 {
     struct err e = ERR_INIT;
     long until = use == DISK_RUNS ? 0 : monotonic_ms() + QEMU_START_MS; /* computed before any I/O can hang */

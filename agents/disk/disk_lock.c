@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <glib.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_AGENTS_IMAGE_SET_H
 #define CLUSTERD_AGENTS_IMAGE_SET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/stat.h>
 

@@ -12,7 +12,6 @@
 #ifndef CLUSTERD_AGENTS_QCOW2_WALK_H
 #define CLUSTERD_AGENTS_QCOW2_WALK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_AGENTS_QEMU_IMG_H
 #define CLUSTERD_AGENTS_QEMU_IMG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -5,7 +5,6 @@
 #ifndef CLUSTERD_AGENTS_STATE_H
 #define CLUSTERD_AGENTS_STATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

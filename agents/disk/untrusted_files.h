@@ -9,7 +9,6 @@
 #define CLUSTERD_AGENTS_UNTRUSTED_FILES_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef CLUSTERD_AGENTS_VMDK_DESCRIPTOR_H
 #define CLUSTERD_AGENTS_VMDK_DESCRIPTOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -13,8 +13,6 @@
 #ifndef CLUSTERD_AGENTS_HOST_CONFIGURE_H
 #define CLUSTERD_AGENTS_HOST_CONFIGURE_H
 
-#include <stdbool.h>
-
 #include "host/host.h"
 #include "pki/pki.h"
 

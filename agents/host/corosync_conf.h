@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_AGENTS_HOST_COROSYNC_CONF_H
 #define CLUSTERD_AGENTS_HOST_COROSYNC_CONF_H
 
-#include <stdbool.h>
-
 #include "common/name.h"
 
 #define COROSYNC_DIR   "/etc/corosync"

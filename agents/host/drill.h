@@ -12,7 +12,6 @@
 #ifndef CLUSTERD_AGENTS_HOST_DRILL_H
 #define CLUSTERD_AGENTS_HOST_DRILL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

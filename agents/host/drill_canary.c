@@ -23,12 +23,12 @@
 #define LOG_MAX    (16 << 20)
 #define POLL_MS    100
 
-_Static_assert(CANARY_RECORD_SECTOR *SECTOR % BLOCK == 0, "alignment");
+static_assert(CANARY_RECORD_SECTOR * SECTOR % BLOCK == 0, "alignment");
 
 /* Reads past the page cache, because another host may have written the block. Sets errno on failure. */
 static bool read_block(const char *disk, off_t offset, unsigned char out[BLOCK])
 {
-    static _Alignas(BLOCK) unsigned char block[BLOCK];
+    static alignas(BLOCK) unsigned char block[BLOCK];
     AUTO_CLOSE int fd = files_open(disk, O_RDONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
 
     memset(block, 0, sizeof block);

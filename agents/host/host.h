@@ -15,7 +15,6 @@
 #ifndef CLUSTERD_AGENTS_HOST_H
 #define CLUSTERD_AGENTS_HOST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -160,7 +160,7 @@ static void find_luns(struct disk *disk)
 
 static int read_first_block(void)
 {
-    static char block[BLOCK] __attribute__((aligned(BLOCK)));
+    static alignas(BLOCK) char block[BLOCK];
     char name[32];
     int lock, fd;
 

@@ -11,7 +11,6 @@
 #include <json-c/json.h>
 #include <netinet/in.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 

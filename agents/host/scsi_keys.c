@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <scsi/scsi.h>
 #include <scsi/sg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_AGENTS_ESXI_ANSWERS_H
 #define CLUSTERD_AGENTS_ESXI_ANSWERS_H
 
-#include <stdbool.h>
-
 #define ESXI_ID_SIZE   12
 #define ESXI_PATH_SIZE 1024
 

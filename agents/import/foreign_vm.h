@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_FOREIGN_VM_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

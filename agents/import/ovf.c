@@ -1,6 +1,7 @@
 #include "import/ovf.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -55,7 +56,7 @@ static uint64_t parse_unit(const char *text)
             return 0;
         }
         for (unsigned long n = strtoul(exponent, NULL, 10); n > 0; n--) {
-            if (__builtin_mul_overflow(unit, strtoull(base, NULL, 10), &unit)) {
+            if (ckd_mul(&unit, unit, strtoull(base, NULL, 10))) {
                 return 0;
             }
         }

@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_AGENTS_PARTITIONS_H
 #define CLUSTERD_AGENTS_PARTITIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PARTITIONS_SIZE (34 * 512) /* the MBR, and a GPT with 128 entries */

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_AGENTS_CHANNEL_H
 #define CLUSTERD_AGENTS_CHANNEL_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 /* How this host reaches another node (route.h). */

@@ -12,7 +12,6 @@
 #ifndef CLUSTERD_AGENTS_CONVERGE_H
 #define CLUSTERD_AGENTS_CONVERGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum converge_step {

@@ -5,7 +5,6 @@
 #define CLUSTERD_AGENTS_COPYING_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 #include "base/job.h"

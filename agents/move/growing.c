@@ -75,7 +75,7 @@ int growing_create_progress_file(const char *path, struct err *e)
 
 int growing_write_progress(int fd, const struct growing *g, struct err *e)
 {
-    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
+    alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
 
     growing_format_progress(g, block);
     return pwrite(fd, block, sizeof block, 0) == (ssize_t)sizeof block
@@ -87,7 +87,7 @@ int growing_write_progress(int fd, const struct growing *g, struct err *e)
 
 int growing_read_progress(const char *path, struct growing *g, struct err *e)
 {
-    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
+    alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
     int fd = files_open(path, O_RDONLY | O_DIRECT | O_CLOEXEC), rc = RC_OK;
     ssize_t n;
 
@@ -108,7 +108,7 @@ int growing_read_progress(const char *path, struct growing *g, struct err *e)
 void growing_write_reader_reply(const char *progress_file_path, const struct growing *reply,
                                 const char *refusal)
 {
-    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK] = {0};
+    alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK] = {0};
     AUTO_CLOSE int fd = files_open(progress_file_path, O_WRONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
 
     if (fd < 0) {
@@ -124,7 +124,7 @@ void growing_write_reader_reply(const char *progress_file_path, const struct gro
 
 void growing_read_refusal(int progress_fd, char *out, size_t size)
 {
-    _Alignas(GROWING_BLOCK) char block[GROWING_BLOCK];
+    alignas(GROWING_BLOCK) char block[GROWING_BLOCK];
     bool is_read = pread(progress_fd, block, sizeof block, REFUSAL_AT) == (ssize_t)sizeof block;
 
     (void)snprintf(out, size, "%.*s", GROWING_BLOCK, is_read ? block : "no reason given");
@@ -132,7 +132,7 @@ void growing_read_refusal(int progress_fd, char *out, size_t size)
 
 bool growing_read_reply(int progress_fd, const char *save_id, struct growing *reply)
 {
-    _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
+    alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
 
     return pread(progress_fd, block, sizeof block, GROWING_BLOCK) == (ssize_t)sizeof block &&
            growing_parse_progress(block, reply) == RC_OK && strcmp(reply->tag, save_id) == 0;
@@ -207,7 +207,7 @@ void growing_build_save_file_header(const char *domain_xml, const char *cpu_xml,
            .was_running = 1,
            .cookie_at = xml_len};
 
-    _Static_assert(sizeof WHOLE - 1 + sizeof h == HEADER_SIZE, "libvirt's virQEMUSaveHeader");
+    static_assert(sizeof WHOLE - 1 + sizeof h == HEADER_SIZE, "libvirt's virQEMUSaveHeader");
     buf_raw(out, WHOLE, sizeof WHOLE - 1);
     buf_raw(out, &h, sizeof h);
     buf_raw(out, domain_xml, xml_len);

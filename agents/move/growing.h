@@ -10,7 +10,6 @@
 #ifndef CLUSTERD_AGENTS_GROWING_H
 #define CLUSTERD_AGENTS_GROWING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

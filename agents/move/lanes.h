@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_LANES_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "move/channel.h"
 

@@ -9,8 +9,6 @@
 #ifndef CLUSTERD_AGENTS_LIVE_SWITCH_H
 #define CLUSTERD_AGENTS_LIVE_SWITCH_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 /* Call this before the migration of the agent's VM. Connects to the target, so that the guest need not wait

@@ -1,7 +1,6 @@
 #include "move/memory_data.h"
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

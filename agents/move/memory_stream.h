@@ -9,7 +9,6 @@
 #define CLUSTERD_AGENTS_MEMORY_STREAM_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "base/job.h"
 #include "common/buf.h"

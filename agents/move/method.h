@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_METHOD_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "move/transport.h"
 

@@ -10,7 +10,6 @@
 
 #include <libvirt/libvirt.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "domain/domain.h"

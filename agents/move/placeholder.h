@@ -8,7 +8,6 @@
 #define CLUSTERD_AGENTS_PLACEHOLDER_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 

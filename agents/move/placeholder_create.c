@@ -48,7 +48,7 @@ static const char *path_relative_to_dir(const char *directory, const char *path)
 int placeholder_probe_device(const char *device, struct device_facts *out, struct err *e)
 {
     AUTO_CLOSE int fd = open(device, O_RDONLY | O_DIRECT | O_CLOEXEC);
-    _Alignas(BLOCK) char block[BLOCK];
+    alignas(BLOCK) char block[BLOCK];
     struct stat st;
     int read_only = 0;
     off_t end;
@@ -221,7 +221,7 @@ static int format_qcow2_placeholder(int fd, const xmlNode *image, struct err *e)
  */
 static int check_sector_size(int fd, uint64_t bytes, const xmlNode *image, struct err *e)
 {
-    _Alignas(BLOCK) char sector[SECTOR];
+    alignas(BLOCK) char sector[SECTOR];
     char path[64];
     AUTO_CLOSE int direct = -1;
 

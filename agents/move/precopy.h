@@ -13,7 +13,6 @@
 #include <libvirt/libvirt.h>
 #include <limits.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -8,7 +8,6 @@
 #define CLUSTERD_AGENTS_RESTORE_PIPE_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

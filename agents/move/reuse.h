@@ -9,7 +9,6 @@
 #ifndef CLUSTERD_AGENTS_REUSE_H
 #define CLUSTERD_AGENTS_REUSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -5,7 +5,6 @@
 #ifndef CLUSTERD_AGENTS_SAVE_WATCH_H
 #define CLUSTERD_AGENTS_SAVE_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/hash.h"

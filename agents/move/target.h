@@ -11,7 +11,6 @@
 
 #include <json-c/json.h>
 #include <libxml/tree.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

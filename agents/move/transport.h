@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_TRANSPORT_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -32,7 +32,7 @@
 #define SEEKS      15 /* seconds to delay the reply to a poll while there is no failover request */
 #define ALONE_S    10 /* seconds without a heartbeat from the operator's command that cancel a failover */
 
-_Static_assert(SUMS_MAX * sizeof(struct block_sum) == MESSAGE_DATA_MAX, "a checksum has 16 bytes");
+static_assert(SUMS_MAX * sizeof(struct block_sum) == MESSAGE_DATA_MAX, "a checksum has 16 bytes");
 
 struct receiver {
     const struct daemon *daemon;

@@ -6,7 +6,6 @@
 #ifndef CLUSTERD_AGENTS_CAUSE_H
 #define CLUSTERD_AGENTS_CAUSE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <time.h>
 

@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_CLOCK_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Whether a guest agent is connected. */

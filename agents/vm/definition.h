@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_DEFINITION_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/err.h"

@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_DEFINITION_VERDICT_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 struct definition_verdict {
     bool invalid;      /* no host would accept the definition */

@@ -8,8 +8,6 @@
 #ifndef CLUSTERD_AGENTS_FAILED_GUEST_H
 #define CLUSTERD_AGENTS_FAILED_GUEST_H
 
-#include <stdbool.h>
-
 #include "base/pause.h"
 
 /* Asks QEMU for the guest's run state, which needs a read-write connection. Never returns NULL. If QEMU

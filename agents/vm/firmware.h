@@ -10,7 +10,6 @@
 #define CLUSTERD_AGENTS_FIRMWARE_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 #include "domain/firmware.h"

@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_FIRMWARE_DIR_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 

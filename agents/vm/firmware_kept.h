@@ -7,8 +7,6 @@
 #ifndef CLUSTERD_AGENTS_FIRMWARE_KEPT_H
 #define CLUSTERD_AGENTS_FIRMWARE_KEPT_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 /* Sets or clears the marker of the directory that the VM is about to leave. It need not exist. */

@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_GUEST_WRITES_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 /* Reads the write counters of the agent's VM. dom is NULL if libvirt does not answer. */
 void guest_writes_sample(virDomainPtr dom);

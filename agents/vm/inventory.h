@@ -4,7 +4,6 @@
 #ifndef CLUSTERD_AGENTS_INVENTORY_H
 #define CLUSTERD_AGENTS_INVENTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/types.h>

@@ -6,7 +6,6 @@
 #include <libvirt/virterror.h>
 #include <limits.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <libvirt/libvirt-qemu.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -75,7 +74,7 @@ static bool accepts_write(const char *image, const struct stat *st, const void *
 
 static bool image_works(const struct domain_disk *k, pid_t qemu)
 {
-    _Alignas(BLOCK_BYTES) char block[BLOCK_BYTES] = "";
+    alignas(BLOCK_BYTES) char block[BLOCK_BYTES] = "";
     int fd = open(k->source, O_RDONLY | O_DIRECT | O_CLOEXEC);
     struct stat st;
     bool works;

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_AGENTS_VM_ORPHANS_H
 #define CLUSTERD_AGENTS_VM_ORPHANS_H
 
-#include <stdbool.h>
-
 /*
  * Returns true if libvirt is migrating the VM away, and the last agent action on it was `migrate_to`. Call it
  * only if the VM's lock is free. Such a migration can still move the VM, so its state here is not final (C1).

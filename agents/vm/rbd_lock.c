@@ -1,6 +1,5 @@
 #include "vm/rbd_lock.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/ocf.h"

@@ -10,8 +10,6 @@
 #ifndef CLUSTERD_AGENTS_RBD_LOCK_H
 #define CLUSTERD_AGENTS_RBD_LOCK_H
 
-#include <stdbool.h>
-
 #include "common/buf.h"
 #include "common/err.h"
 #include "domain/domain.h"

@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_AGENTS_SNAPSHOT_LIST_H
 #define CLUSTERD_AGENTS_SNAPSHOT_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

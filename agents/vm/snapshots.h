@@ -14,7 +14,6 @@
 #define CLUSTERD_AGENTS_SNAPSHOTS_H
 
 #include <libvirt/libvirt.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 

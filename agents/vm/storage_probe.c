@@ -16,7 +16,7 @@
 /* Bypasses the page cache if the file system allows it. Opening other kinds of files can have effects. */
 static void read_first_block(const char *path)
 {
-    _Alignas(BLOCK_BYTES) char block[BLOCK_BYTES];
+    alignas(BLOCK_BYTES) char block[BLOCK_BYTES];
     AUTO_CLOSE int fd = -1;
     struct stat st;
 

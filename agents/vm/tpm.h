@@ -14,8 +14,6 @@
 #ifndef CLUSTERD_AGENTS_TPM_H
 #define CLUSTERD_AGENTS_TPM_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 #include "domain/domain.h"
 

@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_AGENTS_BLOCK_PATHS_H
 #define CLUSTERD_AGENTS_BLOCK_PATHS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Calls `visit` for each LUN below a logical volume or a partition's map. Calls it for the device itself if

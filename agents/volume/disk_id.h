@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_AGENTS_DISK_ID_H
 #define CLUSTERD_AGENTS_DISK_ID_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -11,8 +11,6 @@
 #ifndef CLUSTERD_AGENTS_DOWN_NOTICE_H
 #define CLUSTERD_AGENTS_DOWN_NOTICE_H
 
-#include <stdbool.h>
-
 #define STAMP_FILE_MAX 4600 /* a heartbeat file: the node's name, the time, and a notice */
 
 /* Whether the text of a heartbeat file has a notice that matches the query. */

@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_AGENTS_DRBD_H
 #define CLUSTERD_AGENTS_DRBD_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "common/err.h"

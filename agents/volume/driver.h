@@ -8,7 +8,6 @@
 #define CLUSTERD_AGENTS_VOLUME_DRIVER_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "base/bounded.h"
 

@@ -3,7 +3,6 @@
  *
  * The driver mounts nothing and opens no disk. It only checks that the server responds to this host.
  */
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -6,8 +6,6 @@
 #ifndef CLUSTERD_AGENTS_IMAGELOCK_H
 #define CLUSTERD_AGENTS_IMAGELOCK_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 /* Takes the lock of an image's writer on an open file. 1 granted, 0 refused (nothing is held), -1 with errno.

@@ -8,7 +8,6 @@
 #define CLUSTERD_AGENTS_LVM_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/buf.h"

@@ -6,7 +6,6 @@
 #define CLUSTERD_AGENTS_MOUNTS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_AGENTS_PLACEHOLDER_FILE_H
 #define CLUSTERD_AGENTS_PLACEHOLDER_FILE_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 

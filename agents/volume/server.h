@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_AGENTS_SERVER_H
 #define CLUSTERD_AGENTS_SERVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_VOLUME_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/err.h"

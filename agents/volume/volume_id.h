@@ -9,7 +9,6 @@
 #ifndef CLUSTERD_AGENTS_VOLUME_ID_H
 #define CLUSTERD_AGENTS_VOLUME_ID_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

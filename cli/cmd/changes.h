@@ -9,8 +9,6 @@
 
 #include "common/json_access.h"
 
-#include <stdbool.h>
-
 /* Returns what changed since the last call, as one line of `status --changes` (owned by the caller), or
  * NULL if nothing changed. `previous_status` starts as an empty object; this function updates it to match
  * `status`, and both then share elements. `vm_list_is_partial` means that `status` lists only the VMs that

@@ -4,8 +4,6 @@
 
 #include "common/json_access.h"
 
-#include <stdbool.h>
-
 /* Returns `names` sorted so that each VM follows the VMs that it starts after. `start_after_by_vm` maps a
  * VM's name to its start_after list, if any. Takes ownership of both arguments. */
 struct json_object *order_sort_vms_by_dependencies(struct json_object *names,

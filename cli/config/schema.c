@@ -15,9 +15,12 @@
 #include <libxml/xmlregexp.h>
 #include <libxml/xmlschemastypes.h>
 
-#include "configuration_rng.h"
 #include "domain/xml_read.h"
 #include "output/output.h"
+
+static const unsigned char configuration_rng[] = {
+#embed "../../xml/configuration.rng"
+};
 
 #define X(text) ((const xmlChar *)(text))
 /* NOLINTBEGIN(bugprone-macro-parentheses): n is a declarator */

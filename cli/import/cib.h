@@ -36,7 +36,6 @@
 #include "common/json_access.h"
 
 #include <regex.h>
-#include <stdbool.h>
 
 #include <crm/common/xml.h>
 #include <crm/crm.h>

@@ -3,7 +3,6 @@
 #define CLI_RECOVERIES_OLD_ROWS_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 
 /* Returns the fields that clusterd/shell/consensus/trail_fields.h describes, and for a fence job and its
  * result also "fenced_node" if the text names it. The caller owns the result. */

@@ -12,7 +12,6 @@
 #include "common/name.h"
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RECOVERY_TEXT 384 /* buffer size for a text from the audit trail */

@@ -6,7 +6,6 @@
 #define CLI_PROGRESS_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef CLI_TIMESTAMP_H
 #define CLI_TIMESTAMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

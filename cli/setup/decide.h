@@ -8,8 +8,6 @@
 #include "validate/totem.h"
 #include "validate/judge.h"
 
-#include <stdbool.h>
-
 #define SETUP_NODES 64 /* maximum number of nodes in a cluster */
 #define SETUP_LINKS 8  /* corosync's maximum number of links */
 

@@ -14,8 +14,6 @@
 
 #include "common/json_access.h"
 
-#include <stdbool.h>
-
 enum verdict { PASSED, WARNING, FAILED, VERDICTS };
 
 struct findings {

@@ -1,7 +1,6 @@
 #include "listing.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

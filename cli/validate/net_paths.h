@@ -7,8 +7,6 @@
 
 #include "judge.h"
 
-#include <stdbool.h>
-
 struct net_path {
     const struct inspected *from, *to;
     struct json_object *tried;     /* the result of the action `probe` for this path; borrowed */

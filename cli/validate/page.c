@@ -9,7 +9,9 @@
 #include <libxslt/transform.h>
 #include <libxslt/xsltutils.h>
 
-#include "report_xsl.h"
+static const unsigned char report_xsl[] = {
+#embed "../../xml/report.xsl"
+};
 
 #define DEADLINE_S 60
 

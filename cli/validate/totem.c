@@ -1,6 +1,5 @@
 #include "totem.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>

@@ -7,7 +7,6 @@
 
 #include "common/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PING_MS 200

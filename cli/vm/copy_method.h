@@ -5,8 +5,6 @@
 #ifndef CLI_COPY_METHOD_H
 #define CLI_COPY_METHOD_H
 
-#include <stdbool.h>
-
 struct json_object;
 
 /*

@@ -8,7 +8,6 @@
 #ifndef CLI_INSTALL_H
 #define CLI_INSTALL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Whether the VM's first start should use the installation XML, the first of the two documents in `xml`.

@@ -1,7 +1,6 @@
 #include "user_data.h"
 
 #include <fnmatch.h>
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 #include <yaml.h>

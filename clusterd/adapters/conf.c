@@ -82,7 +82,7 @@ static const struct conf_row {
 #undef NUMBER
 };
 #define CONF_ROWS (sizeof conf_rows / sizeof conf_rows[0])
-_Static_assert(CONF_ROWS <= 32, "conf.given needs a bit for each key");
+static_assert(CONF_ROWS <= 32, "conf.given needs a bit for each key");
 
 static const struct {
     const char *key;

@@ -6,8 +6,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 struct conf_line {
     unsigned number;
     const char *key;   /* in lower case, with underscores instead of dashes */

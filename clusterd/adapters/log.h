@@ -8,7 +8,6 @@
 #include "common/err.h"
 #include "ports/ports.h"
 
-#include <stdbool.h>
 #include <syslog.h>
 
 /* Where it goes: file when not empty; else standard error in the foreground, the system's log otherwise.

@@ -1,7 +1,6 @@
 #include "adapters/slow_call.h"
 
 #include <glib.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* Reference counted, because either thread may be the last to use it. */

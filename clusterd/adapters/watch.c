@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <glib-unix.h>
 #include <glib.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <unistd.h>
@@ -154,7 +153,7 @@ static gboolean on_retry(gpointer ctx)
 static gboolean on_events(gint fd, GIOCondition cond, gpointer ctx)
 {
     struct watch *w = ctx;
-    char data[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
+    alignas(struct inotify_event) char data[4096];
     ssize_t n = read(fd, data, sizeof data);
     bool folders = false;
 

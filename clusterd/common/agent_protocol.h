@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_COMMON_AGENT_PROTOCOL_H
 #define CLUSTERD_COMMON_AGENT_PROTOCOL_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* ---- parameters ---- */

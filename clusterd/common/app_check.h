@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_APP_CHECK_H
 #define CLUSTERD_COMMON_APP_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/subnet.h"

@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_BACKUP_SCHEDULE_H
 #define CLUSTERD_COMMON_BACKUP_SCHEDULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BACKUP_SCHEDULE_FORMS "'daily HH:MM', 'weekly DAY[,DAY] HH:MM' or 'every DURATION' (1 min to 365 d)"

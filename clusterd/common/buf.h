@@ -10,7 +10,6 @@
 
 #include "common/hash.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

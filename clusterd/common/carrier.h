@@ -6,7 +6,6 @@
 #define CLUSTERD_COMMON_CARRIER_H
 
 #include <net/if.h>
-#include <stdbool.h>
 
 #define CARRIER_SYSFS "/sys/class/net"
 

@@ -20,7 +20,7 @@
 
 /* Defines name(), which passes a pointer to release() unless the pointer is NULL. It preserves errno. */
 #define DEFINE_CLEANUP(name, type, release)                                                                  \
-    static inline void name(__typeof__(type) *variable)                                                      \
+    static inline void name(typeof(type) *variable)                                                          \
     {                                                                                                        \
         int saved = errno;                                                                                   \
                                                                                                              \
@@ -33,7 +33,7 @@
 /* Returns the pointer and sets the variable to NULL, so that the caller owns the resource. */
 #define STEAL(variable)                                                                                      \
     __extension__({                                                                                          \
-        __typeof__(variable) stolen_ = (variable);                                                           \
+        typeof(variable) stolen_ = (variable);                                                               \
         (variable) = NULL;                                                                                   \
         stolen_;                                                                                             \
     })

@@ -8,7 +8,6 @@
 #include "common/buf.h"
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns a pointer just past the line's newline, or to the text's terminating NUL. */

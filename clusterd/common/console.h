@@ -7,8 +7,6 @@
 #ifndef CLUSTERD_COMMON_CONSOLE_H
 #define CLUSTERD_COMMON_CONSOLE_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 #include "common/name.h"
 

@@ -7,8 +7,6 @@
 #ifndef CLUSTERD_COMMON_CREATION_H
 #define CLUSTERD_COMMON_CREATION_H
 
-#include <stdbool.h>
-
 #include "common/buf.h"
 
 #define CREATION_DIR       "/run/clusterd/creations"

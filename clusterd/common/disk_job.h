@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_COMMON_DISK_JOB_H
 #define CLUSTERD_COMMON_DISK_JOB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define DISK_JOB_LEVEL 11

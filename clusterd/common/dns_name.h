@@ -5,7 +5,6 @@
 #ifndef CLUSTERD_COMMON_DNS_NAME_H
 #define CLUSTERD_COMMON_DNS_NAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define HOSTS_FILE     "/etc/hosts"

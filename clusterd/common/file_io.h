@@ -3,7 +3,6 @@
 #define CLUSTERD_COMMON_FILE_IO_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <unistd.h>
 

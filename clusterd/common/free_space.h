@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_FREE_SPACE_H
 #define CLUSTERD_COMMON_FREE_SPACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/statvfs.h>
 

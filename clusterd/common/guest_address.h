@@ -5,8 +5,6 @@
 #ifndef CLUSTERD_COMMON_GUEST_ADDRESS_H
 #define CLUSTERD_COMMON_GUEST_ADDRESS_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 #define GUEST_ADDRESS_SIZE        256

@@ -5,7 +5,6 @@
 #ifndef CLUSTERD_COMMON_GUEST_FAILURE_H
 #define CLUSTERD_COMMON_GUEST_FAILURE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_COMMON_HELPER_REPLY_H
 #define CLUSTERD_COMMON_HELPER_REPLY_H
 
-#include <stdbool.h>
-
 #include "common/json.h"
 
 /* Prints the result, or the error if rc is not 0, on standard output. Returns false if the output fails. */

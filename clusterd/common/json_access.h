@@ -6,7 +6,6 @@
 #ifndef CLUSTERD_COMMON_JSON_ACCESS_H
 #define CLUSTERD_COMMON_JSON_ACCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

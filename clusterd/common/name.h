@@ -4,8 +4,6 @@
 #ifndef CLUSTERD_COMMON_NAME_H
 #define CLUSTERD_COMMON_NAME_H
 
-#include <stdbool.h>
-
 #define NAME_SIZE 64 /* with the NUL */
 
 /* True for [A-Za-z0-9][A-Za-z0-9._-]{0,62}. */

@@ -12,8 +12,6 @@
 #ifndef CLUSTERD_COMMON_NET_DISK_H
 #define CLUSTERD_COMMON_NET_DISK_H
 
-#include <stdbool.h>
-
 #define NET_DISK_SIZE 256 /* including the NUL */
 #define NET_DISK_HELP "use rbd:POOL, nbd:HOST[:PORT], iscsi:HOST[:PORT]/TARGET or gluster:HOST[:PORT]/VOLUME"
 

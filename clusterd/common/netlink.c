@@ -107,7 +107,7 @@ int netlink_parse_reply(void *reply, size_t len, struct netlink_dump *out, bool 
 
 static int read_reply(int fd, struct netlink_dump *out)
 {
-    _Alignas(struct nlmsghdr) char reply[REPLY_BYTES];
+    alignas(struct nlmsghdr) char reply[REPLY_BYTES];
     bool complete = false;
     int rc = 0;
 

@@ -7,8 +7,6 @@
 #ifndef CLUSTERD_COMMON_OCF_AGENTS_H
 #define CLUSTERD_COMMON_OCF_AGENTS_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 #define OCF_AGENTS_SIZE 2048 /* size of the whole text, including the NUL */

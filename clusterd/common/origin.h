@@ -10,7 +10,6 @@
 #define CLUSTERD_COMMON_ORIGIN_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #define ORIGIN_SUFFIX ".origin"

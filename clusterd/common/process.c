@@ -54,7 +54,7 @@ static void set_signals(const struct process *p)
 }
 
 /* Runs in the child. A successful exec closes `report`; otherwise it carries errno. */
-static _Noreturn void execute(const struct process *p, int report)
+[[noreturn]] static void execute(const struct process *p, int report)
 {
     int error;
 

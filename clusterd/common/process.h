@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_COMMON_PROCESS_H
 #define CLUSTERD_COMMON_PROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 #include <unistd.h>

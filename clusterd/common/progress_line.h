@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_PROGRESS_LINE_H
 #define CLUSTERD_COMMON_PROGRESS_LINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Starts as all zeros. */

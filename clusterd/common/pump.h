@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_PUMP_H
 #define CLUSTERD_COMMON_PUMP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

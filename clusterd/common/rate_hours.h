@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_RATE_HOURS_H
 #define CLUSTERD_COMMON_RATE_HOURS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_COMMON_SECRET_H
 #define CLUSTERD_COMMON_SECRET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/buf.h"

@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_COMMON_SHORTCOMINGS_H
 #define CLUSTERD_COMMON_SHORTCOMINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SHORTCOMINGS_LEVEL 11

@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_SHUTDOWN_TIME_H
 #define CLUSTERD_COMMON_SHUTDOWN_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define STOP_TIMEOUT_DEFAULT_MS 90000

@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_COMMON_START_PROFILE_H
 #define CLUSTERD_COMMON_START_PROFILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The canary of the start test. No VM of the cluster can have a "+" in its name. */

@@ -10,8 +10,6 @@
 #ifndef CLUSTERD_COMMON_STORAGE_CLIENT_H
 #define CLUSTERD_COMMON_STORAGE_CLIENT_H
 
-#include <stdbool.h>
-
 #define STORAGE_CLIENT_SIZE 384
 
 /* Exit codes of the action release-locks. After any other failure, it is repeated. */

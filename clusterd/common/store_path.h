@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_COMMON_STORE_PATH_H
 #define CLUSTERD_COMMON_STORE_PATH_H
 
-#include <stdbool.h>
-
 /*
  * Whether the VM with this UUID would damage a backup or a replica by writing to the image (D18). Such an
  * image is NAME-UUID/DISK.NUMBER.qcow2, or the logical volume or RBD image vm-NAME-DISK-UUID.mTIME-NUMBER

@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_SUBNET_H
 #define CLUSTERD_COMMON_SUBNET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SUBNET_SIZE      52 /* size of a subnet's text, including the NUL */

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_COMMON_TIME_OF_DAY_H
 #define CLUSTERD_COMMON_TIME_OF_DAY_H
 
-#include <stdbool.h>
-
 #define DAY_MINUTES 1440
 
 /* Parses "2:00" or "02:00", up to "24:00", into the minute of the day. Returns the rest of the text, or NULL.

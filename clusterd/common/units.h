@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_COMMON_UNITS_H
 #define CLUSTERD_COMMON_UNITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define DAY_MS INT64_C(86400000)

@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_COMMON_WIRING_H
 #define CLUSTERD_COMMON_WIRING_H
 
-#include <stdbool.h>
-
 enum route_sharing {
     ROUTE_UNKNOWN,
     ROUTE_SHARED,  /* the routes have a port in common */

@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_COMMON_XML_SCAN_H
 #define CLUSTERD_COMMON_XML_SCAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Initialize `at` with the document, and the rest with zeros. */

@@ -1,5 +1,7 @@
 #include "core/clock_step.h"
 
+#include <stdckdint.h>
+
 #include "common/units.h"
 
 #define STEP_MAX_MS (INT64_C(1) << 50)
@@ -14,7 +16,7 @@ static void shift(int64_t *time_ms, int64_t step_ms)
 {
     int64_t moved;
 
-    if (*time_ms != 0 && !__builtin_add_overflow(*time_ms, step_ms, &moved)) {
+    if (*time_ms != 0 && !ckd_add(&moved, *time_ms, step_ms)) {
         *time_ms = moved != 0 ? moved : 1;
     }
 }

@@ -16,7 +16,6 @@
 #include "common/err.h"
 #include "common/name.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,5 +14,5 @@ const struct job_row job_table[] = {
 };
 
 /* The last row has the highest number. */
-_Static_assert(sizeof op_table / sizeof op_table[0] == OP_KINDS, "order");
-_Static_assert(sizeof job_table / sizeof job_table[0] == JOB_KINDS, "order");
+static_assert(sizeof op_table / sizeof op_table[0] == OP_KINDS, "order");
+static_assert(sizeof job_table / sizeof job_table[0] == JOB_KINDS, "order");

@@ -22,7 +22,6 @@
 #ifndef CLUSTERD_CORE_KINDS_H
 #define CLUSTERD_CORE_KINDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

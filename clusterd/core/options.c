@@ -51,7 +51,7 @@ static int validate_app_check(const char *key, const char *value, struct err *er
 {
     struct app_check parsed;
 
-    _Static_assert(APP_CHECK_SIZE <= OPTION_TEXT_SIZE, "APP_CHECK_SIZE");
+    static_assert(APP_CHECK_SIZE <= OPTION_TEXT_SIZE, "APP_CHECK_SIZE");
     if (app_check_parse_setting(value, &parsed)) {
         return 0;
     }

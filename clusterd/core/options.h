@@ -14,7 +14,6 @@
 #include "common/shortcomings.h"
 #include "common/shutdown_time.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

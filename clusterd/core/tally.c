@@ -2,7 +2,7 @@
 
 #include "core/apply/apply.h"
 
-_Static_assert(TALLY_OP_STATES == OPS_STATES, "size");
+static_assert(TALLY_OP_STATES == OPS_STATES, "size");
 
 const uint32_t tally_bounds[TALLY_BOUND_COUNT] = {
 #define X(ms) ms,

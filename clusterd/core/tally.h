@@ -5,7 +5,6 @@
 #ifndef CLUSTERD_CORE_TALLY_H
 #define CLUSTERD_CORE_TALLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/kinds.h"

@@ -7,7 +7,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Percentages of no_quorum_timeout_ms at which a node begins to shut its VMs down, and at which it kills

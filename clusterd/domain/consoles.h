@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_DOMAIN_CONSOLES_H
 #define CLUSTERD_DOMAIN_CONSOLES_H
 
-#include <stdbool.h>
-
 struct domain_consoles {
     int vnc_display; /* the index of the first VNC display among the <graphics> elements, or -1 */
     bool has_serial; /* the first <console> or the first <serial> has the type pty */

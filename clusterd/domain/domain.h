@@ -9,7 +9,6 @@
 #ifndef CLUSTERD_DOMAIN_DOMAIN_H
 #define CLUSTERD_DOMAIN_DOMAIN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/buf.h"

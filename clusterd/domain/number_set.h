@@ -2,8 +2,6 @@
 #ifndef CLUSTERD_DOMAIN_NUMBER_SET_H
 #define CLUSTERD_DOMAIN_NUMBER_SET_H
 
-#include <stdbool.h>
-
 #define NUMBER_SET_MAX 16384 /* libvirt's limit for CPU numbers */
 
 struct number_set {

@@ -8,7 +8,6 @@
 #define CLUSTERD_DOMAIN_XML_EDIT_H
 
 #include <libxml/tree.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/buf.h"

@@ -8,7 +8,6 @@
 #include "common/err.h"
 
 #include <libxml/tree.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 DEFINE_CLEANUP(cleanup_xml_text, xmlChar *, xmlFree)

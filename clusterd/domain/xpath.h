@@ -15,7 +15,7 @@ DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
 static inline xmlXPathObject *xpath_evaluate(xmlDoc *document, const char *path)
 {
     /* Creating a context takes longer than evaluating most expressions. */
-    static _Thread_local xmlXPathContext *context;
+    static thread_local xmlXPathContext *context;
 
     context = context != NULL ? context : xmlXPathNewContext(NULL);
     if (context == NULL) {

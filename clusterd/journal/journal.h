@@ -27,7 +27,6 @@
 #ifndef CLUSTERD_JOURNAL_JOURNAL_H
 #define CLUSTERD_JOURNAL_JOURNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,8 +13,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 /* On a cluster member, holds ca.pem, ca.key, host.pem and host.key. */
 #define PKI_DIR "/etc/clusterd/pki"
 /* File in PKI_DIR with a second trusted CA, while the cluster's CA is being replaced. */

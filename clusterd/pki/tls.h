@@ -7,7 +7,6 @@
 #define CLUSTERD_PKI_TLS_H
 
 #include <gnutls/gnutls.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

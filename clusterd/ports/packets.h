@@ -4,8 +4,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 /* An rc of 0 means that the problem does not exist. */
 struct packet_problems {
     struct err lost;      /* a link drops large packets */

@@ -5,7 +5,6 @@
 #ifndef CLUSTERD_SERVICE_DIRECTORY_H
 #define CLUSTERD_SERVICE_DIRECTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -15,7 +15,6 @@
 #include "common/err.h"
 #include "service/login.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

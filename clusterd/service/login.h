@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_SERVICE_LOGIN_H
 #define CLUSTERD_SERVICE_LOGIN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -120,9 +120,9 @@ static int handle_recorded_disk_images_query(struct call *c, struct json_object 
     return rc;
 }
 
-_Static_assert(ADMIT_XML_MAX <= EVENT_TEXT_MAX && ADMIT_PATH_SIZE <= PATH_SIZE &&
-                   ADMIT_DISKS_MAX <= DISKS_MAX && ADMIT_NETWORKS_MAX <= NETWORKS_MAX,
-               "what is admitted fits into the state");
+static_assert(ADMIT_XML_MAX <= EVENT_TEXT_MAX && ADMIT_PATH_SIZE <= PATH_SIZE &&
+                  ADMIT_DISKS_MAX <= DISKS_MAX && ADMIT_NETWORKS_MAX <= NETWORKS_MAX,
+              "what is admitted fits into the state");
 
 /* Adds the paths of the <shareable/> disks to the event under the key `shared_key`, and those with SCSI
  * reservations also under the key `reserved_key`. core/guest/shared_disk.c reads them (S8). */

@@ -220,7 +220,7 @@ static void run_cycles(size_t vms, size_t rounds)
 #define WRITES 2000 /* with cycles, and as many without */
 #define TURNS  10   /* … in which they are made */
 
-static _Noreturn void cycles_each_second(const struct machine *m, struct replica_state *state)
+[[noreturn]] static void cycles_each_second(const struct machine *m, struct replica_state *state)
 {
     for (;;) {
         (void)cycle(m, state);

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static void __attribute__((noreturn)) die(const char *what, const char *path)
+[[noreturn]] static void die(const char *what, const char *path)
 {
     (void)fprintf(stderr, "%s %s\n", what, path);
     exit(2);

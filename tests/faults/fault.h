@@ -6,7 +6,6 @@
 #ifndef TESTS_FAULTS_FAULT_H
 #define TESTS_FAULTS_FAULT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum fault_kind {

@@ -6,7 +6,6 @@
 #ifndef TESTS_FAULTS_WORLD_H
 #define TESTS_FAULTS_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "service/request.h"

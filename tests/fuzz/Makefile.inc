@@ -129,9 +129,7 @@ tests_fuzz_fuzz_snapshot_xml_LDADD = libdomain.a libcommon.a $(XML_LIBS)
 fuzz_cli = cli/config/file.c cli/config/model.c cli/config/cluster.c cli/config/domain.c cli/config/domain_text.c cli/config/faults.c cli/config/schema.c cli/config/try.c cli/config/export.c cli/config/diff.c cli/config/diff_edit.c cli/config/diff_site.c cli/config/order.c cli/request/client.c cli/output/output.c cli/output/text.c cli/output/xml.c cli/request/query.c cli/read_file.c cli/worker.c
 noinst_PROGRAMS += tests/fuzz/fuzz_config_xml
 tests_fuzz_fuzz_config_xml_SOURCES = tests/fuzz/fuzz_config_xml.c tests/fuzz/fuzz_file.h $(fuzz_cli) $(FUZZ_MAIN)
-nodist_tests_fuzz_fuzz_config_xml_SOURCES = cli/configuration_rng.h
 tests_fuzz_fuzz_config_xml_CPPFLAGS = $(clusterctl_CPPFLAGS)
-cli/config/tests_fuzz_fuzz_config_xml-schema.$(OBJEXT): cli/configuration_rng.h
 tests_fuzz_fuzz_config_xml_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(QB_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_config_xml_LDFLAGS = $(FUZZ_FLAGS)
 tests_fuzz_fuzz_config_xml_LDADD = libcli.a libservice.a libjson.a libcommands.a libdomain.a libadapters.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)

@@ -3,7 +3,6 @@
 #define TESTS_REPLICA_LINE_KIT_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "pki/pki.h"

@@ -4,7 +4,6 @@
 #ifndef CLUSTERD_TESTS_REPLICA_MACHINE_H
 #define CLUSTERD_TESTS_REPLICA_MACHINE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "replica/send/source.h"

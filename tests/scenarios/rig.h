@@ -32,7 +32,7 @@ struct rig {
 };
 
 /* ---- rig.c ---- */
-void die(const char *what, const char *word) __attribute__((noreturn));
+[[noreturn]] void die(const char *what, const char *word);
 /* Applies one event, which it takes over; prints what it was and what came of it. */
 void put(struct rig *r, struct event *e);
 /* The same, as what that node says. */

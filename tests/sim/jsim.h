@@ -8,7 +8,6 @@
 #ifndef TESTS_SIM_JSIM_H
 #define TESTS_SIM_JSIM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

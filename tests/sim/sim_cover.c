@@ -27,7 +27,7 @@ static const struct cover_rule {
 };
 #define OTHER_SEEDS 10
 #define RULES       (sizeof rules / sizeof rules[0])
-_Static_assert(RULES <= COVER_RULES, "more rules than a record holds");
+static_assert(RULES <= COVER_RULES, "more rules than a record holds");
 
 /* ---- moves ---- */
 

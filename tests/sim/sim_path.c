@@ -277,7 +277,7 @@ static void go_to_site(const char *words)
 #define TO_CREATED "volume=vol6"
 #define TO_NAMED   "volume=vol6 target=" SERVED_SOURCE "/disk1"
 #define OUTSIDE    "qemu+ssh://other/system"
-_Static_assert(VOLUME_SERVED == 6 && VOLUME_ALONE == 5, "the commands name them");
+static_assert(VOLUME_SERVED == 6 && VOLUME_ALONE == 5, "the commands name them");
 
 const struct path paths[] = {
     {"live", 1, 0, migrate, "mode=live", &sim.stats.migrations},

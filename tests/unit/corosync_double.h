@@ -5,7 +5,6 @@
 #ifndef TESTS_UNIT_COROSYNC_DOUBLE_H
 #define TESTS_UNIT_COROSYNC_DOUBLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* As in corosync's cmap; NULL takes the key out. At first it has those of node1, alone at 10.0.0.1. */

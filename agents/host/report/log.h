@@ -3,7 +3,6 @@
 #define CLUSTERD_AGENTS_HOST_REPORT_LOG_H
 
 #include <glib.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LOG_ENTRY_MAX (32 * 1024)

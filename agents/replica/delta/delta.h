@@ -12,7 +12,6 @@
 #ifndef CLUSTERD_REPLICA_DELTA_H
 #define CLUSTERD_REPLICA_DELTA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef CLUSTERD_REPLICA_DISK_H
 #define CLUSTERD_REPLICA_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

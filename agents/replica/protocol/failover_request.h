@@ -10,7 +10,6 @@
 #ifndef CLUSTERD_REPLICA_FAILOVER_REQUEST_H
 #define CLUSTERD_REPLICA_FAILOVER_REQUEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_REPLICA_MESSAGE_H
 #define CLUSTERD_REPLICA_MESSAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>

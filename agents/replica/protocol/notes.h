@@ -6,7 +6,6 @@
 #define CLUSTERD_REPLICA_NOTES_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -1,7 +1,6 @@
 #include "replica/protocol/wire.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -13,7 +13,6 @@
 
 #include <gnutls/gnutls.h>
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -68,7 +68,6 @@
 #define CLUSTERD_REPLICA_WORK_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -37,7 +37,7 @@ struct luks {
     uint8_t stripe[STRIPES][CIPHER_KEY_BYTES];
 };
 
-_Static_assert(offsetof(struct luks, stripe) == FIRST_SECTOR * SECTOR, "the header has 592 bytes");
+static_assert(offsetof(struct luks, stripe) == FIRST_SECTOR * SECTOR, "the header has 592 bytes");
 
 static bool run_pbkdf2(void *secret, size_t secret_len, uint8_t salt[32], void *out, size_t len)
 {
@@ -143,7 +143,7 @@ struct qcow2_header { /* see QEMU's docs/interop/qcow2.txt; all fields are big-e
     } extension;
 };
 
-_Static_assert(offsetof(struct qcow2_header, extension) == 104, "the header of version 3");
+static_assert(offsetof(struct qcow2_header, extension) == 104, "the header of version 3");
 
 bool fleece_write_image(int fd, uint64_t size, char passphrase[FLEECE_PASSPHRASE_SIZE])
 {

@@ -5,7 +5,6 @@
 #ifndef CLUSTERD_REPLICA_FLEECE_H
 #define CLUSTERD_REPLICA_FLEECE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FLEECE_PASSPHRASE_SIZE 65

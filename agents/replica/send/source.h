@@ -2,7 +2,6 @@
 #ifndef CLUSTERD_REPLICA_SOURCE_H
 #define CLUSTERD_REPLICA_SOURCE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "replica/send/capture.h"

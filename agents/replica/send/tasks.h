@@ -6,7 +6,6 @@
 #ifndef CLUSTERD_REPLICA_TASKS_H
 #define CLUSTERD_REPLICA_TASKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,7 +3,6 @@
 #define CLUSTERD_REPLICA_DEFINITION_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 

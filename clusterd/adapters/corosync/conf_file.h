@@ -5,8 +5,6 @@
 #include "common/buf.h"
 #include "common/err.h"
 
-#include <stdbool.h>
-
 /* Returns the text, which the caller frees, or NULL. */
 char *conf_file_read(const char *path, struct err *err);
 

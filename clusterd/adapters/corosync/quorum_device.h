@@ -10,8 +10,6 @@
 #ifndef CLUSTERD_ADAPTERS_QUORUM_DEVICE_H
 #define CLUSTERD_ADAPTERS_QUORUM_DEVICE_H
 
-#include <stdbool.h>
-
 struct quorum_device;
 
 struct quorum_device *quorum_device_new(void);

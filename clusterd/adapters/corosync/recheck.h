@@ -4,7 +4,6 @@
 #define CLUSTERD_ADAPTERS_RECHECK_H
 
 #include <glib.h>
-#include <stdbool.h>
 
 #include "adapters/corosync/corosync.h"
 #include "common/err.h"

@@ -7,7 +7,6 @@
 
 #include <net/ethernet.h>
 #include <net/if.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/err.h"

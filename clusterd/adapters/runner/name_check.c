@@ -2,7 +2,6 @@
 
 #include <glib.h>
 #include <netdb.h>
-#include <stdbool.h>
 
 #include "common/dns_name.h"
 

@@ -20,7 +20,7 @@
 
 #define PROGRAM_KILL_MS    3000 /* from SIGTERM to SIGKILL */
 #define PROGRAM_GIVE_UP_MS 2000 /* from SIGKILL to the result without an end */
-_Static_assert(PROGRAM_KILL_MS + PROGRAM_GIVE_UP_MS <= AGENT_END_MS, "the coordinator waits for as long");
+static_assert(PROGRAM_KILL_MS + PROGRAM_GIVE_UP_MS <= AGENT_END_MS, "the coordinator waits for as long");
 #define PROGRAM_READ        4096 /* in one loop turn */
 #define PROGRAM_THROTTLE_MS 20   /* past the bound of the output: one read in this time */
 #define PROGRAM_LINE_MAX    1024

@@ -10,7 +10,6 @@
 
 #include <limits.h>
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

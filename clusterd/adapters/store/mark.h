@@ -11,7 +11,6 @@
 #include "journal/journal.h"
 
 #include <limits.h>
-#include <stdbool.h>
 
 #define MARK_FILE "clusterd.mark"
 

@@ -257,10 +257,10 @@ bool rows_snapshot_decode(struct journal_snapshot *s, struct rd *r)
 /* ---- entries ---- */
 
 /* The journal says "the store keeps every field": a new one is to be met here, not at the next start. */
-_Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct journal_entry) == 48 && sizeof(struct journal_member) == 24 &&
-                            sizeof(struct journal_promise) == 24),
-    "a journal struct changed size: save any new field in the database, and increment ROWS_FORMAT");
+static_assert(sizeof(void *) != 8 ||
+                  (sizeof(struct journal_entry) == 48 && sizeof(struct journal_member) == 24 &&
+                   sizeof(struct journal_promise) == 24),
+              "a journal struct changed size: save any new field in the database, and increment ROWS_FORMAT");
 
 static struct hash entry_sum(const struct journal_entry *e)
 {

@@ -13,7 +13,7 @@ static const struct {
 };
 #define CLASSES (sizeof classes / sizeof classes[0])
 
-_Static_assert(EV_COUNT <= 192, "size"); /* struct alert has one bit for each event kind */
+static_assert(EV_COUNT <= 192, "size"); /* struct alert has one bit for each event kind */
 
 static bool subscribes_to_event_kind(const struct alert *al, uint32_t kind)
 {

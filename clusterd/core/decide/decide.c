@@ -523,7 +523,7 @@ int core_decide_all(const struct state *s, const struct world *w, struct decisio
 /* Padding that differs makes a look too many, never one too few. */
 static bool looks_anew(const struct state *s, const struct world *w)
 {
-    _Static_assert(sizeof *w <= sizeof s->looked, "size");
+    static_assert(sizeof *w <= sizeof s->looked, "size");
     return s->look_all || s->looked_term != s->term || memcmp(s->looked, w, sizeof *w) != 0;
 }
 

@@ -4,7 +4,6 @@
 #ifndef CLUSTERD_CORE_OBJECTS_ARGUMENT_H
 #define CLUSTERD_CORE_OBJECTS_ARGUMENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct object_type;

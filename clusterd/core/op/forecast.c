@@ -1,6 +1,5 @@
 #include "core/op/forecast.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 #ifndef CLUSTERD_CORE_PACE_H
 #define CLUSTERD_CORE_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/op/forecast.h"

@@ -7,8 +7,6 @@
 #ifndef CLUSTERD_CORE_XML_FACTS_H
 #define CLUSTERD_CORE_XML_FACTS_H
 
-#include <stdbool.h>
-
 bool xml_uses_huge_pages(const char *xml, bool parse);
 /* Whether the memory is shared or in a file, and so gets no transparent huge pages by default. */
 bool xml_uses_small_pages(const char *xml);

@@ -5,8 +5,6 @@
 #ifndef CLUSTERD_CORE_STORAGE_DRIVER_H
 #define CLUSTERD_CORE_STORAGE_DRIVER_H
 
-#include <stdbool.h>
-
 struct volume;
 
 enum storage_capability {

@@ -5,7 +5,6 @@
 #ifndef CLUSTERD_SHELL_AGENT_OUTPUT_H
 #define CLUSTERD_SHELL_AGENT_OUTPUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/agent_protocol.h"

@@ -23,7 +23,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -110,7 +109,7 @@ static void report(uint32_t kind, uint64_t counter)
 
 static void write_block(size_t number, uint64_t counter)
 {
-    static _Thread_local uint8_t bytes[BLOCK];
+    static thread_local uint8_t bytes[BLOCK];
     struct block b = {.magic = MAGIC, .boots = base.boots, .life = base.life, .counter = counter};
 
     b.check = crc32(&b, offsetof(struct block, check));
@@ -172,7 +171,7 @@ static void look_at_disks(void)
 /* The writes up to COUNTER, a part of them each time, as the disks have them now. */
 static void look_again(uint64_t counter)
 {
-    static uint8_t bytes[LOOK * BLOCK] __attribute__((aligned(BLOCK)));
+    static alignas(BLOCK) uint8_t bytes[LOOK * BLOCK];
     static size_t first;
     struct block b;
 

@@ -55,8 +55,8 @@ static void *allocate(size_t count, size_t size)
 
 /* ---- errors ---- */
 
-static _Thread_local virError last_error;
-static _Thread_local char last_message[1024];
+static thread_local virError last_error;
+static thread_local char last_message[1024];
 
 static int fail(int code, const char *message)
 {

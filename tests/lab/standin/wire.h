@@ -2,7 +2,6 @@
 #ifndef LAB_STANDIN_WIRE_H
 #define LAB_STANDIN_WIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define WIRE_SOCKET    "/run/libvirt/stand-in-sock"
