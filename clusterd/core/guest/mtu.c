@@ -38,7 +38,7 @@ uint32_t mtu_in_list(const char *list, const char *network)
     for (size_t n; *list != '\0'; list += n + (list[n] == '\n')) {
         n = strcspn(list, "\n");
         if (n > length && strncmp(list, network, length) == 0 && list[length] == '=') {
-            return (uint32_t)strtoul(list + length + 1, NULL, 10);
+            return (uint32_t)strtol(list + length + 1, NULL, 10);
         }
     }
     return 0;
@@ -101,7 +101,7 @@ static bool next_nic(struct xml_scan *scan, struct nic *nic)
             text_format(type, sizeof type, "%.*s", (int)scan->length, scan->value);
             nic->declared = 0;
         } else if (strcmp(scan->path, INTERFACE "/mtu@size") == 0) {
-            nic->declared = (uint32_t)strtoul(scan->value, NULL, 10);
+            nic->declared = (uint32_t)strtol(scan->value, NULL, 10);
         } else {
             name_network(scan, type, nic);
         }
