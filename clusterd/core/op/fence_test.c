@@ -16,7 +16,8 @@ static int fence_test_begin(struct apply *a)
     if (o == NULL) {
         return a->out->rc;
     }
-    f->keyed &= ~f->unrepaired; /* they register again, because no repair brings back a missing key (D20) */
+    /* D20: these nodes register again, because no repair brings back a missing key. */
+    f->keyed &= ~(f->unrepaired | f->repair_due | f->registering);
     op_become(a, o, OPS_RUNNING);
     return 0;
 }
