@@ -122,12 +122,32 @@ static void the_output_of_a_failed_check_is_ignored(void **state)
     kit_close(&k);
 }
 
+static void a_lun_that_appears_after_the_boot_is_no_longer_missing(void **state)
+{
+    const struct vm *vm;
+    struct kit k;
+
+    (void)state;
+    open_with_vms(&k, 0, 0);
+    k.needs = "lacks: its disk does not exist\nneeds: 1\n";
+    add_vm(&k, 0, 1);
+    vm = shell_state(k.sh)->vm[0];
+    kit_pass(&k, 1000);
+    assert_int_equal(vm->lacks, NODE_BIT(1));
+    k.needs = NULL;
+    answer(&k, 0, 0, 1, "reachable: 600a");
+    kit_pass(&k, 1000);
+    assert_int_equal(vm->lacks, 0);
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(many_luns_with_long_names_take_several_checks_and_entries),
         cmocka_unit_test(only_a_lost_lun_is_checked_often_and_only_changes_are_reported),
         cmocka_unit_test(the_output_of_a_failed_check_is_ignored),
+        cmocka_unit_test(a_lun_that_appears_after_the_boot_is_no_longer_missing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

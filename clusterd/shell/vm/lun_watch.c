@@ -190,9 +190,10 @@ static void recheck_vm_if_device_came_or_went(struct lun_watch *w, const struct 
     const struct vm *vm = state_vm(w->runs->local->st, report->vm);
     const struct vm_lun *lun = vm_lun(vm, report->disk);
     const uint32_t self = w->runs->base->cfg.self;
+    /* After a boot, that check can run before the LUN appears, and so before its first report. */
+    const node_set absent = lun_is_reported_by(lun, self) ? lun->on.absent : vm->lacks;
 
-    if (lun_is_reported_by(lun, self) &&
-        ((lun->on.absent & NODE_BIT(self)) != 0) != (report->health == LUN_ABSENT)) {
+    if (((absent & NODE_BIT(self)) != 0) != (report->health == LUN_ABSENT)) {
         places_recheck_vm(w->places, vm);
     }
 }
