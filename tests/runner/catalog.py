@@ -69,6 +69,7 @@ PARTS = [
     ("hosts-machines", 120, HOSTS, "tests/hosts/run --machines"),
     *((f"hosts-{name}", 30, HOSTS, f"tests/hosts/t_{name}")
       for name in "watchdog setup update upgrade ups warm guests mixed nas corosync vlan apparmor".split()),
+    ("hosts-array", 50, HOSTS, "tests/hosts/t_array"),
     ("hosts-storage", 75, HOSTS, "tests/hosts/t_storage"),
     ("hosts-kvm", 75, HOSTS, "tests/hosts/t_kvm"),
     ("storage", 60, HOSTS, "tests/hosts/t_matrix --release trixie"),
