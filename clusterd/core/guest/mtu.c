@@ -5,6 +5,7 @@
 
 #include "common/xml_scan.h"
 #include "core/guest/guest.h"
+#include "core/vm/xml_facts.h"
 
 #define INTERFACE "/domain/devices/interface"
 
@@ -114,7 +115,7 @@ void mtu_for_each_macvtap_parent(const struct vm *vm, void (*cb)(void *arg, cons
     struct xml_scan scan = {.at = vm->xml};
     struct nic nic;
 
-    if (strstr(vm->xml, "'direct'") == NULL && strstr(vm->xml, "\"direct\"") == NULL) {
+    if (!xml_contains(vm->xml, "'direct'") && !xml_contains(vm->xml, "\"direct\"")) {
         return; /* spares most definitions the scan */
     }
     while (next_nic(&scan, &nic)) {
@@ -171,7 +172,7 @@ static node_set nodes_below(const struct state *s, const struct vm *vm, node_set
 
 node_set mtu_too_small_on(const struct state *s, const struct vm *vm, node_set nodes)
 {
-    bool worth_a_scan = strstr(vm->xml, "<mtu") != NULL;
+    bool worth_a_scan = xml_contains(vm->xml, "<mtu");
 
     for (node_set left = nodes; left != 0 && !worth_a_scan; left &= left - 1) {
         worth_a_scan = strcmp(s->node[node_set_first(left)].uplinks.mtus, own_mtus(s, vm)) != 0;

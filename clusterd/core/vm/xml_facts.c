@@ -4,21 +4,20 @@
 
 #include "common/xml_scan.h"
 
-/* Also spares most definitions the slower scan. */
-static bool contains(const char *xml, const char *text)
+bool xml_contains(const char *xml, const char *text)
 {
     return xml != NULL && strstr(xml, text) != NULL;
 }
 
 bool xml_uses_huge_pages(const char *xml, bool parse)
 {
-    return contains(xml, "<hugepages") &&
+    return xml_contains(xml, "<hugepages") &&
            (!parse || xml_scan_has(xml, "/domain/memoryBacking/hugepages", NULL));
 }
 
 bool xml_uses_small_pages(const char *xml)
 {
-    if (!contains(xml, "<memoryBacking") || xml_uses_huge_pages(xml, true)) {
+    if (!xml_contains(xml, "<memoryBacking") || xml_uses_huge_pages(xml, true)) {
         return false;
     }
     return xml_scan_has(xml, "/domain/memoryBacking/source@type", "memfd") ||
@@ -28,7 +27,7 @@ bool xml_uses_small_pages(const char *xml)
 
 bool xml_preallocates_memory(const char *xml)
 {
-    if (!contains(xml, "<memoryBacking") && !contains(xml, "hostdev")) {
+    if (!xml_contains(xml, "<memoryBacking") && !xml_contains(xml, "hostdev")) {
         return false;
     }
     return xml_uses_huge_pages(xml, true) || xml_scan_has(xml, "/domain/memoryBacking/locked", NULL) ||
@@ -39,12 +38,13 @@ bool xml_preallocates_memory(const char *xml)
 
 bool xml_has_emulated_tpm(const char *xml)
 {
-    return contains(xml, "<tpm") && xml_scan_has(xml, "/domain/devices/tpm/backend@type", "emulator");
+    return xml_contains(xml, "<tpm") && xml_scan_has(xml, "/domain/devices/tpm/backend@type", "emulator");
 }
 
 bool xml_uses_host_cpu(const char *xml, bool parse)
 {
-    if (!contains(xml, "host-passthrough") && !contains(xml, "'maximum'") && !contains(xml, "\"maximum\"")) {
+    if (!xml_contains(xml, "host-passthrough") && !xml_contains(xml, "'maximum'") &&
+        !xml_contains(xml, "\"maximum\"")) {
         return false;
     }
     return !parse || xml_scan_has(xml, "/domain/cpu@mode", "host-passthrough") ||
@@ -53,7 +53,7 @@ bool xml_uses_host_cpu(const char *xml, bool parse)
 
 bool xml_has_shareable_disk(const char *xml, bool parse)
 {
-    return contains(xml, "<shareable") &&
+    return xml_contains(xml, "<shareable") &&
            (!parse || xml_scan_has(xml, "/domain/devices/disk/shareable", NULL));
 }
 

@@ -12,6 +12,8 @@ bool xml_uses_huge_pages(const char *xml, bool parse);
 bool xml_uses_small_pages(const char *xml);
 /* Whether QEMU allocates or locks all memory before the guest runs. */
 bool xml_preallocates_memory(const char *xml);
+/* A plain search for text, which spares most definitions a slower scan. */
+bool xml_contains(const char *xml, const char *text);
 bool xml_has_emulated_tpm(const char *xml);
 bool xml_uses_host_cpu(const char *xml, bool parse);
 bool xml_has_shareable_disk(const char *xml, bool parse);
