@@ -449,7 +449,7 @@ static struct json_object *read_agent_json_report(const struct libvirt_run *run,
             run->line(run->arg, line);
         }
     }
-    return report;
+    return report; /* NOLINT(clang-analyzer-unix.Malloc): `line` is freed automatically */
 }
 
 struct json_object *libvirt_run_agent_for_report(const struct libvirt_run *run, struct err *err)

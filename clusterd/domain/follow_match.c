@@ -315,6 +315,7 @@ const struct follow_pair *follow_find_pair(const struct follow_pairs *pairs, con
 void follow_pair_children(struct follow_context *c, xmlNode *defined, xmlNode *other,
                           struct follow_pairs *pairs)
 {
+    pairs->n = 0;
     pairs->v = calloc(xmlChildElementCount(defined) + xmlChildElementCount(other) + 1, sizeof *pairs->v);
     if (pairs->v == NULL) {
         c->edit.failed = true;
