@@ -338,6 +338,21 @@ static void lose_a_node_with_a_disk_fence(struct kit *k)
     kit_pass(k, 1000);
 }
 
+/* As after the removal of the other nodes. Without a key or a plug, fence_scsi refuses to run. */
+static void the_only_node_of_a_scsi_device_gets_a_generated_key(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    two_nodes(&k);
+    assert_int_equal(kit_command(&k, EV_CMD_FENCE_ADD, "san", NULL, "agent", "fence_scsi", "nodes", "1",
+                                 "param.devices", "/dev/mapper/3600a", NULL),
+                     0);
+    assert_string_equal(event_get(&kit_find(&k, "on")->param, "plug"), "node1");
+    assert_non_null(event_get(&kit_find(&k, "on")->param, "key"));
+    kit_close(&k);
+}
+
 /* C2: quorum is lost while the node checks its own key. */
 static void a_node_without_quorum_does_not_remove_a_peers_scsi_reservation_key(void **state)
 {
@@ -623,6 +638,7 @@ int main(void)
         cmocka_unit_test(missed_heartbeats_prespawn_fence_agents_but_do_not_trigger_fencing),
         cmocka_unit_test(the_delay_before_prespawning_fence_agents_grows_with_the_heartbeat_interval),
         cmocka_unit_test(no_fence_agent_is_prespawned_while_fencing_is_disabled),
+        cmocka_unit_test(the_only_node_of_a_scsi_device_gets_a_generated_key),
         cmocka_unit_test(a_node_without_quorum_does_not_remove_a_peers_scsi_reservation_key),
         cmocka_unit_test(a_node_checks_its_own_scsi_reservation_key_before_removing_a_peers_key),
         cmocka_unit_test(a_key_counts_as_registered_only_if_a_path_has_it),

@@ -41,18 +41,31 @@ bool fence_is_mpath_key(const struct fence_device *f, const char *name)
     return false;
 }
 
+/* A device with one node needs no parameters of the form NAME.NODE to identify it. */
+static bool identifies_only_node(const struct fence_device *f, const char *param)
+{
+    static const char *const names[] = {"key", "plug", "port", "nodename"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strcmp(param, names[i]) == 0) {
+            return (f->nodes & (f->nodes - 1)) == 0;
+        }
+    }
+    return false;
+}
+
 /* The agent's own keys are unsuitable: a hash of the node's name may collide, and the position in corosync's
  * list can change. */
 bool fence_generate_key(const struct fence_device *f, const char *cluster, uint32_t node,
                         const char *node_name, char out[KEY_SIZE])
 {
-    if (strcmp(f->agent, "fence_scsi") != 0 || (f->nodes & (f->nodes - 1)) == 0) {
+    if (strcmp(f->agent, "fence_scsi") != 0) {
         return false;
     }
     for (unsigned i = 0; i < f->params; i++) {
         const char *dot = strchr(f->param[i].key, '.');
 
-        if (dot != NULL && strcmp(dot + 1, node_name) == 0) {
+        if (dot != NULL ? strcmp(dot + 1, node_name) == 0 : identifies_only_node(f, f->param[i].key)) {
             return false;
         }
     }

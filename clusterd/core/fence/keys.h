@@ -11,7 +11,7 @@
 bool key_normalize(const char *text, char out[KEY_SIZE]);
 /* Whether the device's parameter of this name is a key for fence_mpath. */
 bool fence_is_mpath_key(const struct fence_device *f, const char *name);
-/* Chooses the node's key for a fence_scsi device whose parameters do not tell its nodes apart. Returns false
+/* Chooses the node's key for a fence_scsi device whose parameters do not identify the node. Returns false
  * for any other device. */
 bool fence_generate_key(const struct fence_device *f, const char *cluster, uint32_t node,
                         const char *node_name, char out[KEY_SIZE]);

@@ -79,6 +79,7 @@ int fencing_run_agent_action(struct jobs *js, struct run *r, const char *action)
     struct run_spec spec = {.fence = true, .action = action, .timeout_ms = r->job.timeout_ms};
     struct params param = {0};
     uint32_t target;
+    bool has_target;
 
     if (f == NULL) {
         return RC_NOT_FOUND;
@@ -87,8 +88,8 @@ int fencing_run_agent_action(struct jobs *js, struct run *r, const char *action)
         return RC_USAGE; /* SBD only leaves a message, so it is never trusted (N5) */
     }
     target = r->purpose == RUN_OWN_KEY ? js->base->cfg.self : r->job.to;
-    if (!put_fence_params(f, local_state_node_name(js->local, target), &param) &&
-        !put_scsi_key(js, f, target, &param)) {
+    has_target = put_fence_params(f, local_state_node_name(js->local, target), &param);
+    if (!put_scsi_key(js, f, target, &param) && !has_target) {
         params_fini(&param);
         return RC_REFUSED;
     }
