@@ -225,9 +225,11 @@ bool wit_fail(struct journal *j, const char *fmt, ...)
 void jwitness_handle_disk_opened(struct journal *j, const struct journal_event *event)
 {
     struct jwitness *w = &j->wit;
+    bool abandons_data = w->busy && (w->doing == WIT_COPY || w->doing == WIT_ENTRIES);
     struct jwitness kept = {.seq = w->seq,
                             .gens = w->gens,
                             .mark = w->mark,
+                            .abandoned_data_ms = abandons_data ? j->now_ms : w->abandoned_data_ms,
                             .abandoned_beat =
                                 w->busy && w->doing == WIT_HEAD ? w->written.beat : w->abandoned_beat};
 

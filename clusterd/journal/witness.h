@@ -215,6 +215,7 @@ struct jwitness {
     struct journal_witness_note note; /* for this node's next header */
     struct journal_witness_mark mark; /* the last header that this node has written, on any disk */
     uint64_t abandoned_beat;          /* the last header whose write failed, and might still land */
+    uint64_t abandoned_data_ms;       /* when a write to the journal copy last failed, or 0 */
     struct wit_head written;          /* the header that is being written */
     /* The journal copy that this run of the daemon writes. copy.gen is 0 if there is none. */
     struct wit_copy copy;

@@ -17,6 +17,11 @@
 #define VERIFY_MS_PER_MIB 5000  /* a large copy is read less often */
 #define VERIFY_AGAIN_MS   5000  /* after damage was found */
 
+/* A failed write can still reach the disk, and damage a newer copy in its place. The copy is read back more
+ * often for longer than SCSI and NFS clients usually retry. */
+#define LATE_WRITE_MS        180000
+#define LATE_WRITE_VERIFY_MS 1000
+
 /* ---- size ---- */
 
 uint64_t wit_new_copy_size(const struct journal *j, uint64_t snapshot_index)
@@ -73,9 +78,12 @@ bool wit_check_size(struct journal *j)
 static void schedule_verification(struct journal *j)
 {
     struct jwitness *w = &j->wit;
+    uint64_t interval_ms = w->verify.failed ? VERIFY_AGAIN_MS : VERIFY_MS;
 
-    w->verify.due_ms = j->now_ms + (w->verify.failed ? VERIFY_AGAIN_MS : VERIFY_MS) +
-                       (w->copy.end >> 20) * VERIFY_MS_PER_MIB;
+    if (w->abandoned_data_ms != 0 && j->now_ms < w->abandoned_data_ms + LATE_WRITE_MS) {
+        interval_ms = LATE_WRITE_VERIFY_MS;
+    }
+    w->verify.due_ms = j->now_ms + interval_ms + (w->copy.end >> 20) * VERIFY_MS_PER_MIB;
 }
 
 void wit_verify_copy_if_due(struct journal *j)
