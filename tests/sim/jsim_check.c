@@ -323,6 +323,9 @@ static bool set_survives(const struct journal_members *m, const struct node *los
          * other. */
         all += n == lost && m->v[i].votes == 0 && m->v[i].incarnation != 0 &&
                m->v[i].incarnation == n->disk.now.incarnation;
+        if (sim.word_broken && m->v[i].kind == JOURNAL_WITNESS) {
+            continue; /* A16: evicted nodes that form a majority again can initialize it */
+        }
         alive += n != lost && has_journal(n, m->v[i].incarnation) ? m->v[i].votes : 0;
     }
     return alive > all / 2;

@@ -225,6 +225,9 @@ void daemon_kill(struct host *h)
         return;
     }
     trace("%s: daemon ends", h->name);
+    if (host_is_timed(h) && h->lease.granted_at < h->word_at) {
+        h->word_at = h->lease.granted_at; /* W1: its successor inherits only what was answered */
+    }
     shell_free(h->sh);
     h->sh = NULL;
     h->lease.daemon_ended_at = sim.now;
