@@ -212,6 +212,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/lock_wait.c clusterd/core/vm/lock_wait.h \
 	clusterd/core/vm/mobility.c \
 	clusterd/core/vm/order.c \
+	clusterd/core/vm/start_queue.c clusterd/core/vm/start_queue.h \
 	clusterd/core/vm/pending_definition.c clusterd/core/vm/pending_definition.h \
 	clusterd/core/vm/processor.c clusterd/core/vm/processor.h \
 	clusterd/core/vm/new_disks.c clusterd/core/vm/new_disks.h \

@@ -80,14 +80,16 @@ struct decisions {
 void decisions_fini(struct decisions *d);
 
 /* Appends to out what should be proposed now; nothing when there is nothing to do. Level-triggered: call it
- * again only after all that it proposed has been applied. At most DECISIONS_MAX at a time (the rest comes
- * with the next call). Returns 0 or RC_NO_MEMORY. */
-#define DECISIONS_MAX 256
+ * again only after all that it proposed has been applied. The caller may propose only the first decisions;
+ * the next call then makes the others again. Returns 0 or RC_NO_MEMORY. */
 int core_decide(struct state *s, const struct world *w, struct decisions *out);
 /* The same without what core_decide remembers of the last time (in s, derived): it looks only at what facts
  * have touched since, at what it left unsettled, and at all when the term, the options, the nodes or w are
  * others. Whenever that yields nothing, this yields nothing. */
 int core_decide_all(const struct state *s, const struct world *w, struct decisions *out);
+/* Returns true if `e`, which was applied last, leaves the last round's decisions valid. That holds for a
+ * node's report that concerns only running VMs, such as the result of a successful start. */
+bool core_report_keeps_decisions(const struct state *s, const struct event *e);
 
 /* What an executor may take beyond a job's own time, which the deadline of its end allows for (DL_JOB). */
 /* REQ-F4: for so long VMs are moved from a host that goes down, and so long at most does each move or stop

@@ -119,6 +119,9 @@ void state_free(struct state *s)
     free(s->rule);
     free(s->touched);
     free(s->look);
+    for (unsigned i = 0; i < START_RANKS; i++) {
+        free(s->start_queue[i].start);
+    }
     for (unsigned i = 0; i < VM_SUBSETS; i++) {
         free(s->subset[i].vm);
     }

@@ -850,11 +850,12 @@ struct vm {
     bool planned;     /* the last round kept a place for it, which nothing else has recorded yet */
     uint64_t stuck;   /* nothing could be done for it when s->room was this */
     bool looked_at;   /* in s->look */
-    unsigned subsets; /* in these s->subset, a bit each */
-    node_set on;      /* in these s->on: has a claim there, or is unseen there */
-    uint64_t inventoried; /* index of the last inventory that was asked about it */
-    uint32_t plan;        /* where the round of decisions that runs will put it; 0: nothing (placement.c) */
-    uint32_t unit;        /* its unit in that round, from 1; 0: it is not placed in it */
+    uint64_t start_ticket; /* of its entry in s->start_queue; 0: it has none */
+    unsigned subsets;      /* in these s->subset, a bit each */
+    node_set on;           /* in these s->on: has a claim there, or is unseen there */
+    uint64_t inventoried;  /* index of the last inventory that was asked about it */
+    uint32_t plan;         /* where the round of decisions that runs will put it; 0: nothing (placement.c) */
+    uint32_t unit;         /* its unit in that round, from 1; 0: it is not placed in it */
     const struct vm *stops_after; /* in that round: a VM that depends on it and stops first, or NULL */
     /* In that round, by room/search.c: the target of its step, and whether it is shut down instead. */
     uint32_t room_planned_on;
@@ -1331,6 +1332,18 @@ enum vm_subset {
     VM_SUBSETS
 };
 
+/* See vm/start_queue.h. */
+#define START_RANKS (2 * (PRIO_HIGH + 1))
+struct start_queue {
+    struct queued_start {
+        struct vm *vm;
+        const struct volume *volume; /* whose start limit the VM last waited for, or NULL */
+        uint64_t ticket;             /* the entry is obsolete unless the VM still has this ticket */
+        uint32_t node;
+    } * start; /* owned */
+    unsigned n, cap;
+};
+
 struct vm_list {
     struct vm **vm; /* owned array, sorted by name */
     unsigned n;
@@ -1404,6 +1417,8 @@ struct state {
     uint64_t looked_term;      /* of the last look; another term looks at all … */
     unsigned char looked[216]; /* … and so does another struct world */
     uint64_t room;             /* grows when something was given back that a VM may wait for */
+    struct start_queue start_queue[START_RANKS]; /* invalid while look_all is set */
+    uint64_t start_tickets;
     struct vm_list subset[VM_SUBSETS];
     struct vm_list on[NODES_MAX + 1];
     bool lists_invalid; /* those two: a VM was removed, or memory ran out */

@@ -4,6 +4,7 @@
  */
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
+#include "core/placement/impl.h"
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
 #include "core/state_edit.h"
@@ -103,16 +104,6 @@ void state_account_gone(struct state *s, const struct vm *vm)
     s->touched_all = s->lists_invalid = true; /* all is derived anew when the entry has been applied */
 }
 
-static bool is_kept_together(const struct vm *vm)
-{
-    for (unsigned i = 0; i < vm->rules; i++) {
-        if (vm->rule[i]->kind == RULE_TOGETHER) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void state_account_vm(struct state *s, struct vm *vm)
 {
     const struct op *o = vm->op ? state_op(s, vm->op) : NULL;
@@ -141,10 +132,12 @@ void state_account_vm(struct state *s, struct vm *vm)
     s->room += vm->reserved_mib < mib || vm->reserved_cpus < cpus; /* it was made smaller */
     s->room += vm->reserved_huge_mib != huge_mib;
     /* An incoming VM can overfill its node, so that a queued start must go elsewhere (H1). */
-    s->room += before != vm->reserved_on && o != NULL && o->kind == OP_ARRIVE;
+    s->look_all |= before != vm->reserved_on && o != NULL && o->kind == OP_ARRIVE;
+    s->look_all |= before != 0 && (vm->reserved_mib > mib || vm->reserved_cpus > cpus ||
+                                   vm->reserved_huge_mib != huge_mib); /* and so can one that grows */
     s->room += s->opt.make_room != OPTIMIZE_OFF && vm->op == 0; /* a plan might migrate or displace it now */
-    s->room +=
-        is_kept_together(vm); /* whether it is to run as well, or not any more, is the others' matter too */
+    /* Whether it is to run as well, or not any more, is the others' matter too. */
+    s->room += place_has_rule(vm, RULE_TOGETHER);
 }
 
 /* ---- lists ---- */
@@ -254,6 +247,19 @@ void state_look_at(struct state *s, struct vm *vm, bool wanted)
         list_drop((void **)s->look, s->looks--, vm);
     }
     vm->looked_at = wanted;
+    vm->start_ticket = 0;
+}
+
+/* A rule may bar queued starts from the nodes that this VM has entered or left. */
+static void look_at_queued_rule_members(struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->rules; i++) {
+        for (unsigned k = 0; k < vm->rule[i]->vms; k++) {
+            if (vm->rule[i]->vm[k]->start_ticket != 0) {
+                state_look_at(s, vm->rule[i]->vm[k], true);
+            }
+        }
+    }
 }
 
 /* ---- after an entry ---- */
@@ -380,7 +386,12 @@ void state_touch_end(struct state *s)
         return;
     }
     for (unsigned i = 0; i < s->touches; i++) {
+        node_set reserved = s->touched[i]->reserved_on;
+
         state_account_vm(s, s->touched[i]);
+        if (s->touched[i]->reserved_on != reserved) {
+            look_at_queued_rule_members(s, s->touched[i]);
+        }
         gone |= list_vm(s, s->touched[i]);
         state_look_at(s, s->touched[i], true);
         order_changed = order_changed || order_is_outdated(s->touched[i]);
@@ -388,7 +399,7 @@ void state_touch_end(struct state *s)
     prune_lists(s, gone);
     if (order_changed) {
         order_inherit_priorities(s);
-        s->room++;
+        s->look_all = true; /* the ranks of queued starts have changed */
     }
     if (s->touched_cluster) {
         account_cluster(s);

@@ -423,6 +423,7 @@ struct shell *shell_new(const struct shell_config *c, const struct ports *p, str
 void shell_free(struct shell *sh)
 {
     if (sh != NULL) {
+        decider_fini(&sh->decider);
         deadlines_fini(&sh->deadlines);
         remote_fini(&sh->remote);
         follow_records_fini(&sh->follow);

@@ -100,6 +100,7 @@ static struct shell_config configuration(struct host *h)
                              .agent_lock_dir = "/l",
                              .libvirt_run_dir = "/r",
                              .snapshot_entries = sim.snapshot_entries,
+                             .decision_portion = sim.seed % 7 == 3 ? 2 + (uint32_t)sim.seed % 5 : 0,
                              .arbiter = sim.qnetd.there,
                              .feature_level = h->level};
 

@@ -196,7 +196,7 @@ tests_unit_test_address_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(
 check_PROGRAMS += tests/unit/test_shell_decider
 tests_unit_test_shell_decider_SOURCES = tests/unit/test_shell_decider.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h
 tests_unit_test_shell_decider_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
-tests_unit_test_shell_decider_LDFLAGS = -Wl,--wrap=core_apply
+tests_unit_test_shell_decider_LDFLAGS = -Wl,--wrap=core_apply,--wrap=core_decide
 tests_unit_test_shell_decider_LDADD = libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell_looks
 tests_unit_test_shell_looks_SOURCES = tests/unit/test_shell_looks.c tests/unit/shell_vm.c tests/unit/shell_kit.c tests/unit/shell_kit.h

@@ -233,6 +233,7 @@ static void claim_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, 
         vm->error[0] = '\0'; /* the VM left its old node, but did not fail */
     }
     a->s->room++; /* place waiting VMs again: this node now has less capacity */
+    a->s->look_all = true;
     c = &vm->claim[vm->claims++];
     c->node = n->id;
     c->index = a->index;

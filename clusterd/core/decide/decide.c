@@ -10,10 +10,12 @@
 #include "core/op/disk_change.h"
 #include "core/node/start_test.h"
 #include "core/op/op.h"
+#include "core/placement/impl.h"
 #include "core/rolling/rolling.h"
 #include "core/room/room.h"
 #include "core/site/site.h"
 #include "core/vm/last_run.h"
+#include "core/vm/start_queue.h"
 #include "core/volume/lock_test.h"
 #include "core/shutdown/shutdown.h"
 #include "core/upgrade.h"
@@ -98,8 +100,7 @@ struct event *decide_emit(struct decide *d, enum event_kind kind, const char *wh
     va_list ap;
 
     /* A13: an older node could not read it. */
-    if (d->out == NULL || d->rc != 0 || d->out->n >= DECISIONS_MAX ||
-        (event_level(kind) > d->s->level && !event_raises_level(kind))) {
+    if (d->out == NULL || d->rc != 0 || (event_level(kind) > d->s->level && !event_raises_level(kind))) {
         return NULL;
     }
     if (d->out->n == d->out->cap) {
@@ -355,18 +356,11 @@ static bool is_settled(const struct decide *d, const struct vm *vm)
            vm_find_volume_lost_on_node(d->s, vm, vm->claim[0].node) == NULL;
 }
 
-/* Its queued start waits for a free slot on its node or on one of its volumes. */
-static bool lacks_slot(const struct decide *d, const struct vm *vm)
-{
-    return d->starts[vm->queued] >= d->s->opt.starts_per_node ||
-           (vm->nodes_lost_in_start == 0 && vm->set.start_after[0] == '\0' && !order_allows_start(d, vm));
-}
-
 bool decide_stuck(const struct decide *d, const struct vm *vm)
 {
     /* A drain or a failback asks anew what could become of each. */
     return !d->all && d->s->node_ops == 0 && vm->stuck == d->s->room &&
-           (vm->queued == 0 ? !d->anew : lacks_slot(d, vm));
+           (vm->queued == 0 ? !d->anew : start_lacks_slot(d, vm));
 }
 
 /* Looks at one VM, and remembers when nothing can be done before there is room or a start is free. */
@@ -377,11 +371,10 @@ static void look_at(struct decide *d, struct vm *vm)
     if (vm->unit == 0 && decide_stuck(d, vm)) {
         return;
     }
-    if (before < DECISIONS_MAX) { /* otherwise the next round decides */
-        decide_vm(d, vm);
-    }
-    if (d->out->n == before && before < DECISIONS_MAX && d->rc == 0 &&
-        !migrates_with_exclusive_volume(d->s, vm) && (vm->unit != 0 ? vm->plan == 0 : vm->queued != 0)) {
+    decide_vm(d, vm);
+    vm->stuck = 0;
+    if (d->out->n == before && d->rc == 0 && !migrates_with_exclusive_volume(d->s, vm) &&
+        (vm->unit != 0 ? vm->plan == 0 : vm->queued != 0)) {
         vm->stuck = d->s->room;
     }
     /* Almost any fact can change the capacity that is held during fencing, or a plan that has not begun. */
@@ -447,41 +440,54 @@ static bool is_starting(const struct state *s, const struct vm *vm)
                           ((op_row(o->kind)->moves || op_row(o->kind)->restarts) && vm->claims == 0)));
 }
 
-static void look_at_starting(struct decide *d, struct vm *const *vm, unsigned n, int priority)
+static bool has_rank(const struct state *s, const struct vm *vm, unsigned rank)
 {
+    return vm->unit == 0 && order_priority(vm) == rank / 2 && start_rank(s, vm) == rank;
+}
+
+static void look_at_starting(struct decide *d, struct vm *const *vm, unsigned n, unsigned rank)
+{
+    start_queue_decide(d, rank);
     for (unsigned i = 0; i < n; i++) {
-        if (vm[i]->unit == 0 && (int)order_priority(vm[i]) == priority && is_starting(d->s, vm[i])) {
+        if (has_rank(d->s, vm[i], rank) && is_starting(d->s, vm[i])) {
             look_at(d, vm[i]);
         }
     }
 }
 
-/* vm: those to look at, by name. */
-static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
+static unsigned unit_rank(const struct decide *d, const struct unit *u)
 {
-    int starting = PRIO_HIGH; /* starts above this priority have been looked at */
+    return 2 * u->priority + start_rank(d->s, u->vm[0]) % 2;
+}
+
+/* vm: those to look at, by name. Returns false if it stopped early, because other decisions go first. */
+static bool look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
+{
+    unsigned seen = START_RANKS; /* starts of this rank and above have been looked at */
     struct place where;
 
     for (unsigned i = 0; i < n && !d->anew; i++) {
         d->anew = vm[i]->planned || (!decide_stuck(d, vm[i]) && decide_needs_place(d, vm[i], &where));
     }
     if (place_plan(d, vm, n) || decide_definition_fallbacks(d)) {
-        return;
+        return false;
     }
     room_plan_round(d, false);
     for (unsigned i = 0; i < d->units; i++) {
-        /* REQ-F6: a VM that is placed now must not take the start slot of one with higher priority. */
-        while (d->unit[i].down && starting > (int)d->unit[i].priority) {
-            look_at_starting(d, vm, n, starting--);
+        /* REQ-F6: a VM that is placed now must not take the start slot of one with a higher rank. */
+        while (d->unit[i].down && seen > unit_rank(d, &d->unit[i]) + 1) {
+            look_at_starting(d, vm, n, --seen);
         }
         for (unsigned k = 0; k < d->unit[i].vms; k++) {
             look_at(d, d->unit[i].vm[k]);
         }
     }
-    for (int p = PRIO_HIGH; p >= PRIO_NONE; p--) { /* REQ-F6 */
+    for (unsigned rank = START_RANKS; rank-- > 0;) { /* REQ-F6 */
+        if (rank < seen) {
+            start_queue_decide(d, rank);
+        }
         for (unsigned i = 0; i < n; i++) {
-            if ((int)order_priority(vm[i]) == p && vm[i]->unit == 0 &&
-                (p <= starting || !is_starting(d->s, vm[i]))) {
+            if (has_rank(d->s, vm[i], rank) && (rank < seen || !is_starting(d->s, vm[i]))) {
                 look_at(d, vm[i]);
             }
         }
@@ -490,6 +496,7 @@ static void look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
     if (d->s->node_ops > 0) {
         decide_ops(d);
     }
+    return true;
 }
 
 static int decide_only_level(const struct state *s, const struct world *w, struct decisions *out)
@@ -512,7 +519,7 @@ int core_decide_all(const struct state *s, const struct world *w, struct decisio
     decide_init(&d, s, w, out);
     d.all = true;
     look_at_nodes(&d);
-    look_at_vms(&d, s->vm, s->vms);
+    (void)look_at_vms(&d, s->vm, s->vms);
     decide_new_defaults(&d);
     decide_alert_jobs(&d);
     shutdown_decide_phase(&d);
@@ -534,6 +541,7 @@ static void look_less(struct state *s, const struct decide *d)
 
     if (d->all) {
         s->looks = 0;
+        start_queue_clear(s);
         for (unsigned i = 0; i < n; i++) {
             s->vm[i]->looked_at = false;
             state_look_at(s, s->vm[i], !is_settled(d, s->vm[i]));
@@ -544,6 +552,28 @@ static void look_less(struct state *s, const struct decide *d)
         s->look[i]->looked_at = !is_settled(d, s->look[i]);
         if (s->look[i]->looked_at) {
             s->look[kept++] = s->look[i];
+        }
+    }
+    s->looks = kept;
+}
+
+/* The members of a `together` rule are placed as one, and a drain or a failback can affect any start. */
+static bool waits_only_for_slot(const struct decide *d, const struct vm *vm)
+{
+    return vm->queued != 0 && vm->unit == 0 && vm->stuck == d->s->room && d->s->node_ops == 0 &&
+           !place_has_rule(vm, RULE_TOGETHER) && start_lacks_slot(d, vm);
+}
+
+static void move_waiting_starts_to_queue(struct state *s, const struct decide *d)
+{
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < s->looks; i++) {
+        struct vm *vm = s->look[i];
+
+        vm->looked_at = !waits_only_for_slot(d, vm) || !start_queue_add(s, vm);
+        if (vm->looked_at) {
+            s->look[kept++] = vm;
         }
     }
     s->looks = kept;
@@ -569,7 +599,10 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
         look_at_nodes(&d);
         d.nodes_wait |= out->n > before; /* what was decided may come to nothing */
     }
-    look_at_vms(&d, s->look, s->looks);
+    d.start_queue = s->start_queue;
+    if (look_at_vms(&d, s->look, s->looks)) {
+        move_waiting_starts_to_queue(s, &d);
+    }
     s->look_nodes = d.nodes_wait;
     decide_outage_end(&d);
     decide_new_defaults(&d);
@@ -578,4 +611,21 @@ int core_decide(struct state *s, const struct world *w, struct decisions *out)
     decide_fini(&d);
     s->look_all = s->look_all || d.rc != 0;
     return d.rc;
+}
+
+bool core_report_keeps_decisions(const struct state *s, const struct event *e)
+{
+    if (event_who(e->kind) != 'F' || s->touched_all || s->look_all || s->node_ops > 0) {
+        return false;
+    }
+    for (unsigned i = 0; i < s->touches; i++) {
+        const struct vm *vm = s->touched[i];
+        const struct op *o = state_op(s, vm->op);
+
+        if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING || vm->wanted != WANT_RUNNING ||
+            (o != NULL && o->kind != OP_START)) {
+            return false;
+        }
+    }
+    return true;
 }

@@ -83,25 +83,26 @@ struct decide {
     const struct state *s;
     bool forecasts_loss; /* the node of each running VM counts as failed, so its exclusive volumes can move */
     const struct world *w;
-    struct decisions *out;          /* NULL: only explain */
-    bool all;                       /* looks at all, not only at what has changed */
-    bool nodes_wait;                /* an event about a VM can make a node's or volume's next step due */
-    bool anew;                      /* places are given anew: also to those for whom there was none */
-    bool noting;                    /* decide_note() is wanted though it does not only explain */
-    const struct op *assumed;       /* a drain that decide_node_op() reports although it has not begun */
-    node_set open;                  /* nodes that can take VMs: active, ready */
-    node_set live_closed;           /* nodes that no VM moves live from, or to */
-    node_set to_update;             /* nodes that a rolling update will drain */
-    node_set no_uplink;             /* nodes where a network of VMs has no uplink */
-    bool mtus_differ;               /* between the nodes (guest/mtu.h) */
-    bool may_degrade;               /* a search for room has found no other way to restart a VM */
-    node_set failing_start_test;    /* nodes that cannot start some profile (node/start_test.h) */
-    node_set fencing;               /* lost nodes that will soon be fenced, or reset by their watchdog */
-    uint32_t releasing;             /* C8: starts wait for the release of this node's locks; 0: none */
-    bool has_keys;                  /* some fence device uses reservation keys (D7) */
-    node_set unsteady;              /* of them, those that do only where no other can */
-    struct usage used, total;       /* what is spoken for, what there is */
-    uint32_t starts[NODES_MAX + 1]; /* starts in flight */
+    struct decisions *out;           /* NULL: only explain */
+    bool all;                        /* looks at all, not only at what has changed */
+    struct start_queue *start_queue; /* the state's, or NULL if the round does not use it */
+    bool nodes_wait;                 /* an event about a VM can make a node's or volume's next step due */
+    bool anew;                       /* places are given anew: also to those for whom there was none */
+    bool noting;                     /* decide_note() is wanted though it does not only explain */
+    const struct op *assumed;        /* a drain that decide_node_op() reports although it has not begun */
+    node_set open;                   /* nodes that can take VMs: active, ready */
+    node_set live_closed;            /* nodes that no VM moves live from, or to */
+    node_set to_update;              /* nodes that a rolling update will drain */
+    node_set no_uplink;              /* nodes where a network of VMs has no uplink */
+    bool mtus_differ;                /* between the nodes (guest/mtu.h) */
+    bool may_degrade;                /* a search for room has found no other way to restart a VM */
+    node_set failing_start_test;     /* nodes that cannot start some profile (node/start_test.h) */
+    node_set fencing;                /* lost nodes that will soon be fenced, or reset by their watchdog */
+    uint32_t releasing;              /* C8: starts wait for the release of this node's locks; 0: none */
+    bool has_keys;                   /* some fence device uses reservation keys (D7) */
+    node_set unsteady;               /* of them, those that do only where no other can */
+    struct usage used, total;        /* what is spoken for, what there is */
+    uint32_t starts[NODES_MAX + 1];  /* starts in flight */
     node_set alone; /* one that is started alone is, or is the next one (decide_may_start()) */
     uint32_t leaving[NODES_MAX + 1], arriving[NODES_MAX + 1]; /* migrations in flight, from and to */
     char note[TEXT_SIZE]; /* why the object at hand waits; empty when it does not */
@@ -131,7 +132,7 @@ struct decide {
 /* decide_fini() takes back what the round has written to the VMs. */
 void decide_init(struct decide *d, const struct state *s, const struct world *w, struct decisions *out);
 void decide_fini(struct decide *d);
-/* A new decision, its why formatted; NULL when the round is full (or only explains, or is out of memory). */
+/* A new decision, its why formatted; NULL if the round only explains, or is out of memory. */
 struct event *decide_emit(struct decide *d, enum event_kind kind, const char *why, ...)
     __attribute__((format(printf, 3, 4)));
 /* Ends an operation; why is its error too, unless it is done. */

@@ -179,6 +179,9 @@ bool order_latency_changes_start_limit(const struct state *s, const struct volum
 void order_apply_latency(struct apply *a, struct volume *v, uint32_t latency_ms);
 /* Counts the VMs that are booting from each volume, at the start of a round of decisions. */
 void order_count_booting_vms_per_volume(const struct state *s);
+/* These two use that count. The first one applies only while starts_per_volume is set. */
+bool order_volume_is_at_start_limit(const struct state *s, const struct volume *v);
+const struct volume *order_find_volume_at_start_limit(const struct state *s, const struct vm *vm);
 /* order_allows_start() says whether start_after and the volumes' start limits allow the VM to start now.
  * order_reserve_start_on_volumes() counts its start against those limits. order_note_why_start_waits()
  * records what the VM waits for, and returns whether it waits. */

@@ -508,12 +508,17 @@ void order_count_booting_vms_per_volume(const struct state *s)
     }
 }
 
-static const struct volume *find_volume_at_start_limit(const struct state *s, const struct vm *vm)
+bool order_volume_is_at_start_limit(const struct state *s, const struct volume *v)
+{
+    return v->booting >= order_volume_start_limit(s, v);
+}
+
+const struct volume *order_find_volume_at_start_limit(const struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; configured_start_limit(s) != 0 && !vm_is_saved(vm) && i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (v != NULL && v->booting >= order_volume_start_limit(s, v)) {
+        if (v != NULL && order_volume_is_at_start_limit(s, v)) {
             return v;
         }
     }
@@ -524,7 +529,8 @@ static const struct volume *find_volume_at_start_limit(const struct state *s, co
 
 bool order_allows_start(const struct decide *d, const struct vm *vm)
 {
-    return find_volume_at_start_limit(d->s, vm) == NULL && order_find_awaited_dependency(d->s, d, vm) == NULL;
+    return order_find_volume_at_start_limit(d->s, vm) == NULL &&
+           order_find_awaited_dependency(d->s, d, vm) == NULL;
 }
 
 void order_reserve_start_on_volumes(const struct decide *d, const struct vm *vm)
@@ -541,7 +547,7 @@ void order_reserve_start_on_volumes(const struct decide *d, const struct vm *vm)
 bool order_note_why_start_waits(struct decide *d, const struct vm *vm)
 {
     const struct vm *first = order_find_awaited_dependency(d->s, d, vm);
-    const struct volume *v = find_volume_at_start_limit(d->s, vm);
+    const struct volume *v = order_find_volume_at_start_limit(d->s, vm);
 
     if (first != NULL) {
         decide_note(d, "the VM waits until VM '%s' is running%s (start_after); it waits at most %s",

@@ -29,6 +29,7 @@ struct shell_config {
     const char *volume_dir;      /* /var/lib/clusterd/volumes */
     const char *agent_lock_dir;  /* the agents' `lock_dir` parameter */
     const char *libvirt_run_dir; /* the agents' `libvirt_run_dir`; NULL for their default */
+    uint32_t decision_portion;   /* decisions that are proposed together; 0 selects the default */
     uint32_t snapshot_entries;   /* journal entries between snapshots; 0 selects the default */
     bool reports_vm_details;     /* see vm/details.h */
     bool tests_vm_starts;        /* see host/start_tests.h */

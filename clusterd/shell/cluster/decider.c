@@ -17,6 +17,8 @@
 #define REVIEW_MS 60000
 /* An alert needs two such intervals after the nodes' check, which runs once a minute. */
 #define READINESS_MS 15000
+/* Decisions that are proposed together. Anything more urgent waits for at most one such commit. */
+#define PORTION 256
 
 /* Appends to the reason of an EV_NODE_LOST how long ago the node's last message arrived, which the core
  * does not know. */
@@ -46,25 +48,56 @@ static int add_media_to_storage_migration(const struct decider *dc, struct event
     return dc->base->p.domain.add_media(e, vm->xml);
 }
 
-/* Proposes the decisions. Any that the journal cannot take now are made again in a later round. */
-static void propose_decisions(struct decider *dc, struct decisions *d)
+static void drop_plan(struct decider *dc)
 {
-    for (unsigned i = 0; i < d->n; i++) {
-        struct event *e = &d->e[i];
-        uint64_t index = 0;
+    dc->dirty = dc->dirty || dc->plan.n > 0;
+    decisions_fini(&dc->plan);
+    dc->proposed = 0;
+}
 
-        e->origin = dc->base->cfg.self;
-        e->session = dc->base->cfg.session;
-        e->seq = 0;
-        if (e->kind == EV_NODE_LOST) {
-            append_last_contact_to_reason(dc, e);
-        }
-        if (add_media_to_storage_migration(dc, e) != 0 || driver_propose_event(dc->driver, e, &index) != 0) {
-            dc->dirty = true;
-            dc->decide_ms = dc->base->now + OUTGOING_RETRY_MS;
-            break;
-        }
+static int propose_decision(struct decider *dc, struct event *e)
+{
+    uint64_t index = 0;
+    int rc;
+
+    e->origin = dc->base->cfg.self;
+    e->session = dc->base->cfg.session;
+    e->seq = 0;
+    if (e->kind == EV_NODE_LOST) {
+        append_last_contact_to_reason(dc, e);
+    }
+    rc = add_media_to_storage_migration(dc, e);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = driver_propose_event(dc->driver, e, &index);
+    if (rc == 0) {
         dc->decided = index;
+    }
+    return rc;
+}
+
+/* Decisions that the journal cannot take now are made again in a later round. */
+static void propose_next_portion(struct decider *dc)
+{
+    const unsigned portion = dc->base->cfg.decision_portion != 0 ? dc->base->cfg.decision_portion : PORTION;
+
+    /* Proposing can apply earlier entries, which might drop the plan. So each event is taken out first. */
+    for (unsigned i = 0; i < portion && dc->proposed < dc->plan.n; i++) {
+        struct event e = dc->plan.e[dc->proposed];
+        int rc;
+
+        event_init(&dc->plan.e[dc->proposed++], e.kind);
+        rc = propose_decision(dc, &e);
+        event_fini(&e);
+        dc->portion_begin = i == 0 ? dc->decided : dc->portion_begin;
+        if (rc != 0) {
+            drop_plan(dc);
+            dc->decide_ms = dc->base->now + OUTGOING_RETRY_MS;
+        }
+    }
+    if (dc->proposed == dc->plan.n) {
+        drop_plan(dc);
     }
 }
 
@@ -96,36 +129,30 @@ static void request_review_if_due(struct decider *dc)
     }
 }
 
-static bool make_decisions(struct decider *dc)
+static void make_plan(struct decider *dc)
 {
     bool optimizes = dc->base->now >= next_optimization_ms(dc);
-    struct decisions d = {NULL, 0, 0};
+    struct decisions *d = &dc->plan;
     struct world w;
-    bool some = false;
     int rc;
 
     if (optimizes) {
         dc->optimize_ms = dc->base->now + load_sample_interval_ms(&dc->local->st->opt) / OPTIMIZE_PER_SAMPLE;
-    } else if (!is_ready_to_decide(dc) || !dc->dirty || dc->base->now < dc->decide_ms) {
-        return false;
+    } else if (!dc->dirty || dc->base->now < dc->decide_ms) {
+        return;
     }
     dc->dirty = false;
     dc->moved = dc->refused = false;
     presence_get_cluster_health(dc->presence, &w);
-    rc = optimizes ? core_decide_optimizations(dc->local->st, &w, &d) : core_decide(dc->local->st, &w, &d);
+    rc = optimizes ? core_decide_optimizations(dc->local->st, &w, d) : core_decide(dc->local->st, &w, d);
     if (rc == 0 && optimizes && dc->base->now >= dc->readiness_ms) {
         dc->readiness_ms = dc->base->now + READINESS_MS;
-        rc = core_decide_readiness_alerts(dc->local->st, &w, &d);
+        rc = core_decide_readiness_alerts(dc->local->st, &w, d);
     }
-    if (rc != 0 || rejections_fail_stuck_ops(&dc->rejections, dc->local->st, dc->base->now, &d) != 0) {
-        /* The decisions may be incomplete, so none is proposed. */
+    if (rc != 0 || rejections_fail_stuck_ops(&dc->rejections, dc->local->st, dc->base->now, d) != 0) {
+        drop_plan(dc); /* it may be incomplete */
         base_fail_fatally(dc->base, "out of memory");
-    } else {
-        some = d.n > 0;
-        propose_decisions(dc, &d);
     }
-    decisions_fini(&d);
-    return some;
 }
 
 bool decider_make_due_decisions(struct decider *dc)
@@ -133,8 +160,18 @@ bool decider_make_due_decisions(struct decider *dc)
     if (is_ready_to_decide(dc)) { /* optimization compares the wall clock with times in the state */
         driver_record_clock_step(dc->driver, &dc->decided);
     }
-    request_review_if_due(dc);
-    return make_decisions(dc);
+    if (!is_ready_to_decide(dc)) {
+        return false;
+    }
+    if (dc->plan.n == 0) {
+        request_review_if_due(dc);
+        make_plan(dc);
+    }
+    if (dc->plan.n == 0) {
+        return false;
+    }
+    propose_next_portion(dc);
+    return true;
 }
 
 uint64_t decider_next_wakeup_ms(const struct decider *dc)
@@ -147,14 +184,29 @@ uint64_t decider_next_wakeup_ms(const struct decider *dc)
 
 void decider_wake(struct decider *dc)
 {
+    drop_plan(dc);
     dc->dirty = true;
     dc->decide_ms = 0;
+}
+
+/* Returns true if the rest of the plan is still valid after this entry. */
+static bool plan_has_foreseen(const struct decider *dc, const struct event *e, const struct applied *a)
+{
+    uint64_t index = dc->local->applied + 1;
+
+    if (index >= dc->portion_begin && index <= dc->decided && e->kind != EV_CLOCK_STEP) {
+        return a->rc == 0;
+    }
+    return a->duplicate || core_report_keeps_decisions(dc->local->st, e);
 }
 
 void decider_on_event_applied(struct decider *dc, const struct event *e, const struct applied *a)
 {
     bool ours = e->seq == 0 && e->origin == dc->base->cfg.self && e->session == dc->base->cfg.session;
 
+    if (dc->plan.n > 0 && !plan_has_foreseen(dc, e, a)) {
+        drop_plan(dc);
+    }
     dc->dirty = dc->dirty || !a->duplicate;
     if (a->rc == 0 && !a->duplicate) {
         dc->moved = true;
@@ -168,4 +220,9 @@ void decider_on_event_applied(struct decider *dc, const struct event *e, const s
     if (ours && rejections_record(&dc->rejections, dc->local->st, e, a, dc->base->now)) {
         decider_wake(dc);
     }
+}
+
+void decider_fini(struct decider *dc)
+{
+    decisions_fini(&dc->plan);
 }
