@@ -59,7 +59,7 @@ static const struct conf_row {
            "400)"),
     NUMBER(heartbeat_ms, 10, 10000,
            "milliseconds between the coordinator's heartbeats (default: 100, or a quarter of election_ms if "
-           "that is less)"),
+           "that is less; up to 400 more while all nodes are healthy)"),
     NUMBER(commit_ms, 500, 600000,
            "the coordinator (leader node) resigns if it cannot commit changes to the cluster state for this "
            "many milliseconds (default: 5 times election_ms, at least 2000)"),

@@ -522,14 +522,19 @@ static uint64_t candidate_deadline_ms(const struct journal *j)
            (!j->stand_due && jwitness_is_relied_on(j) ? wit_election_ms(j) : 0);
 }
 
+static uint64_t follower_deadline_ms(const struct journal *j)
+{
+    return j->heard_ms + journal_quiet_ms(j) + journal_allow_ms(j, j->config.election_ms) + 1;
+}
+
 void jelect_timers(struct journal *j)
 {
     if (is_vote_split(j)) {
         jelect_search(j, "the vote was split");
     }
-    if (j->role == JOURNAL_FOLLOWER && j->now_ms - j->heard_ms > journal_allow_ms(j, j->config.election_ms)) {
+    if (j->role == JOURNAL_FOLLOWER && j->now_ms >= follower_deadline_ms(j)) {
         j->suspect.session = j->coordinator_session;
-        j->suspect.heard_ms = j->heard_ms;
+        j->suspect.heard_ms = j->heard_ms + journal_quiet_ms(j);
         jelect_search(j, "timed out waiting for the coordinator's heartbeat");
     }
     if (j->role == JOURNAL_CANDIDATE && j->now_ms >= candidate_deadline_ms(j)) {
@@ -593,7 +598,7 @@ uint64_t jelect_deadline(const struct journal *j)
         at = candidate_deadline_ms(j);
         return !j->stand_due && j->hello_ms < at ? j->hello_ms : at;
     case JOURNAL_FOLLOWER:
-        return j->heard_ms + journal_allow_ms(j, j->config.election_ms) + 1;
+        return follower_deadline_ms(j);
     case JOURNAL_WAITING:
     case JOURNAL_LEADER:
     case JOURNAL_STOPPED:

@@ -95,6 +95,7 @@ struct jmsg {
                 stamp; /* stamp: the sender's clock, comes back in the answer; 0: none is wanted */
             unsigned n;
             struct rd entries; /* n entries, checked to be well-formed */
+            uint32_t quiet_ms; /* journal_quiet_ms(); follows the entries, unless it is 0 */
         } append;
         struct {
             uint64_t stamp;
@@ -134,6 +135,7 @@ bool jmsg_entry_ok(const struct journal_entry *e, uint64_t author_term);
 /* Bytes that an entry takes in an APPEND; and those of an APPEND without entries. */
 size_t jmsg_entry_size(const struct journal_entry *e);
 #define JMSG_APPEND_SIZE 141
+#define JMSG_QUIET_SIZE  2
 /* Writes a message but for the entries and data of APPEND and SNAPSHOT, which the caller adds (and, for
  * APPEND, their number is m->append.n). */
 void jmsg_write(struct buf *b, const struct jmsg *m);
@@ -242,6 +244,14 @@ struct journal {
         uint64_t seen_ms,
             ring_ms; /* when corosync was last seen to deliver nothing, and its time for a ring */
     } stall;
+    /* Time that is added to the interval of the coordinator's heartbeats (quiet.c). */
+    struct {
+        uint32_t allowed_ms;   /* by the last tick */
+        uint32_t announced_ms; /* by the coordinator, which may be this node */
+        /* Coordinator: the answers to a longer interval's last heartbeat are still the newest ones. */
+        uint32_t previous_ms;
+        uint64_t previous_until_ms;
+    } quiet;
     enum journal_role role;
     bool oom;
     bool loaded, starting;            /* journal_load was called; START waits for the identity to be stored */
@@ -399,6 +409,12 @@ uint64_t jtime_slow_disks_ms(const struct journal *j);
 uint64_t jtime_commit_ms(const struct journal *j);
 /* The interval of periodic messages that every node sends: H in a small cluster, longer in a large one. */
 uint64_t jtime_round_ms(const struct journal *j);
+
+/* quiet.c */
+/* Coordinator: when the next heartbeat is due. */
+uint64_t jquiet_heartbeat_due_ms(const struct journal *j);
+/* Coordinator: chooses the next interval. Call it before each heartbeat to all nodes. */
+void jquiet_begin_interval(struct journal *j);
 
 /* slow_disk.c */
 /* Each step begins with jdisk_time_write(), then sets the clock, and then calls jdisk_update(). */

@@ -267,7 +267,7 @@ struct journal *journal_new(const struct journal_config *config)
     *c = *config;
     sort_configured(c);
     set_default(&c->election_ms, JOURNAL_ELECTION_MS);
-    set_default(&c->heartbeat_ms, c->election_ms < 400 ? c->election_ms / 4 : 100);
+    set_default(&c->heartbeat_ms, c->election_ms < 400 ? c->election_ms / 4 : JOURNAL_HEARTBEAT_MS);
     set_default(&c->commit_ms, c->election_ms > 400 ? 5 * c->election_ms : 2000);
     set_default(&c->disk_recovery_ms, 30 * c->commit_ms);
     set_default(&c->snapshot_entries, 4096);
@@ -572,6 +572,8 @@ static int on_event(struct journal *j, const struct journal_event *event)
     case JOURNAL_EV_START:
         return on_start(j);
     case JOURNAL_EV_TICK:
+        j->quiet.allowed_ms =
+            event->tick.quiet_ms < JOURNAL_QUIET_MAX_MS ? event->tick.quiet_ms : JOURNAL_QUIET_MAX_MS;
         return RC_OK;
     case JOURNAL_EV_VIEW:
         jelect_view(j, event);

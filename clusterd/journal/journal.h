@@ -32,9 +32,11 @@
 
 #include "common/hash.h"
 
-#define JOURNAL_ELECTION_MS  400         /* journal_config.election_ms where nothing is said */
-#define JOURNAL_FORMAT       1           /* version of messages and of stored entries */
-#define JOURNAL_NODES_MAX    128         /* members of one cluster (cpg's own limit) */
+#define JOURNAL_HEARTBEAT_MS 100 /* journal_config.heartbeat_ms where nothing is said */
+#define JOURNAL_QUIET_MAX_MS 400 /* the most that a coordinator adds to the interval of its heartbeats */
+#define JOURNAL_ELECTION_MS  400 /* journal_config.election_ms where nothing is said */
+#define JOURNAL_FORMAT       1   /* version of messages and of stored entries */
+#define JOURNAL_NODES_MAX    128 /* members of one cluster (cpg's own limit) */
 #define JOURNAL_PAYLOAD_MAX  (60 * 1024) /* bytes in one entry */
 #define JOURNAL_MESSAGE_MAX  (64 * 1024) /* bytes in one message, header included */
 #define JOURNAL_SNAPSHOT_MAX (256u << 20)
@@ -271,6 +273,9 @@ struct journal_event {
     union {
         struct {
             uint32_t ring_ms; /* corosync needs this long to exclude a dead host */
+            /* While all is well, the coordinator may add this much to the interval of its heartbeats. Leave
+             * it 0 while a node runs 1.2.0, which cannot read the messages that announce it. */
+            uint32_t quiet_ms;
         } tick;
         struct {
             const uint32_t *nodes; /* node ids in the cpg group (one daemon each), any order */
@@ -449,6 +454,11 @@ uint64_t journal_snapshot_index(const struct journal *j);
 bool journal_is_open(const struct journal *j);
 /* C2: within E ms of hearing the coordinator; at the coordinator: within N ms of a majority's answer. */
 bool journal_heard_lately(const struct journal *j, uint64_t now_ms);
+/* How much the coordinator has announced to add to the interval of its heartbeats. Allow for it before
+ * concluding anything from silence. */
+uint32_t journal_quiet_ms(const struct journal *j);
+/* Like journal_heard_lately(), but allows for journal_quiet_ms(). */
+bool journal_is_in_contact(const struct journal *j, uint64_t now_ms);
 bool journal_is_coordinator(const struct journal *j);
 /* Keeps this node from standing for election before until_ms. It still votes. */
 void journal_hold_candidacy(struct journal *j, uint64_t until_ms);

@@ -146,6 +146,11 @@ static void get_append(struct rd *r, struct jmsg *m)
         term = e.term;
     }
     m->append.entries.end = r->p;
+    m->append.quiet_ms = 0;
+    if (!r->bad && rd_left(r) > 0) {
+        m->append.quiet_ms = rd_u16(r);
+        r->bad = r->bad || m->append.quiet_ms == 0 || m->append.quiet_ms > JOURNAL_QUIET_MAX_MS;
+    }
 }
 
 enum { ACK_OK = 1, ACK_SUPERSEDED = 2 };

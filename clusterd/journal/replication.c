@@ -33,9 +33,12 @@ struct jprogress *jrepl_progress(struct journal *j, uint32_t node, uint64_t inca
 bool jrepl_live(const struct journal *j, const struct jprogress *p)
 {
     uint64_t lag_ms = p->node == JOURNAL_WITNESS_ID ? jwitness_answer_age_ms(j) : 0;
+    uint64_t allowed_ms = journal_allow_ms(j, j->config.election_ms) + journal_slack_ms(j) + lag_ms;
 
-    return p->stamp_ms > 0 && j->now_ms - p->stamp_ms <=
-                                  journal_allow_ms(j, j->config.election_ms) + journal_slack_ms(j) + lag_ms;
+    if (p->node != JOURNAL_WITNESS_ID) {
+        allowed_ms += journal_quiet_ms(j);
+    }
+    return p->stamp_ms > 0 && j->now_ms - p->stamp_ms <= allowed_ms;
 }
 
 void jrepl_members_changed(struct journal *j)
@@ -112,6 +115,7 @@ void jrepl_lead(struct journal *j)
     j->coordinator_session = j->config.session;
     j->sent = jlog_last(&j->log);
     j->announced = j->resent.ms = 0;
+    j->quiet.announced_ms = 0;
     j->heartbeat_ms = j->now_ms + j->config.heartbeat_ms;
     j->members_due = true;
     j->opened = false;
@@ -148,7 +152,7 @@ void jrepl_resign(struct journal *j, bool hold, const char *why)
  * for no answer but that something is missing. */
 static uint64_t send_append(struct journal *j, uint32_t to, uint64_t from, uint64_t upto, uint64_t stamp)
 {
-    size_t size = JMSG_APPEND_SIZE;
+    size_t size = JMSG_APPEND_SIZE + (j->quiet.announced_ms != 0 ? JMSG_QUIET_SIZE : 0);
     uint64_t last = from, term = 0;
     struct buf *b;
     struct jmsg m;
@@ -174,6 +178,9 @@ static uint64_t send_append(struct journal *j, uint32_t to, uint64_t from, uint6
     for (uint64_t i = from + 1; i <= last; i++) {
         jmsg_write_entry(b, jlog_at(&j->log, i));
     }
+    if (j->quiet.announced_ms != 0) {
+        buf_u16(b, (uint16_t)j->quiet.announced_ms);
+    }
     if (to == 0) {
         j->announced = j->commit;
     }
@@ -182,11 +189,11 @@ static uint64_t send_append(struct journal *j, uint32_t to, uint64_t from, uint6
 
 void jrepl_heartbeat(struct journal *j, uint32_t to)
 {
-    (void)send_append(j, to, j->sent, j->sent, j->now_ms);
     if (to == 0) {
-        j->heartbeat_ms = j->now_ms + j->config.heartbeat_ms;
         j->asked_ms = j->now_ms;
+        jquiet_begin_interval(j);
     }
+    (void)send_append(j, to, j->sent, j->sent, j->now_ms);
 }
 
 /* Whether a message that was sent at this time may still be on its way, or its answer. */
@@ -479,6 +486,7 @@ static bool collects_entries(const struct journal *j)
 
 static void coordinator_flush(struct journal *j, bool more)
 {
+    bool heartbeat_is_due;
     uint64_t last;
 
     advance_commit(j);
@@ -491,10 +499,11 @@ static void coordinator_flush(struct journal *j, bool more)
     while (!j->store.busy && j->sent < last && !j->oom) {
         j->sent = send_append(j, 0, j->sent, last, j->now_ms);
     }
-    if (j->now_ms >= j->heartbeat_ms && !asks_for_answers(j)) {
+    heartbeat_is_due = j->now_ms >= jquiet_heartbeat_due_ms(j);
+    if (heartbeat_is_due && !asks_for_answers(j)) {
+        jquiet_begin_interval(j);
         (void)send_append(j, 0, j->sent, j->sent, 0);
-        j->heartbeat_ms = j->now_ms + j->config.heartbeat_ms;
-    } else if (j->now_ms >= j->heartbeat_ms) {
+    } else if (heartbeat_is_due) {
         j->members_due = true;
         for (size_t i = 0; i < j->n_progress; i++) {
             struct jprogress *p = &j->progress[i];
@@ -543,6 +552,7 @@ bool jrepl_follow(struct journal *j, const struct jmsg *m)
     j->role = JOURNAL_FOLLOWER;
     j->coordinator = m->from;
     j->coordinator_session = m->session;
+    j->quiet.announced_ms = 0;
     j->disk.hand_over_ms = 0;
     j->stand_due = false;
     j->ack_due = j->opened = false;
@@ -713,6 +723,7 @@ void jrepl_on_append(struct journal *j, const struct jmsg *m)
     if (p != NULL && m->append.commit <= last) { /* else damaged, or not all of it was sent to us */
         jelect_note(p, m, m->append.commit); /* it commits nothing that it does not have on its own disk */
     }
+    j->quiet.announced_ms = m->append.quiet_ms;
     jrepl_mark(j, m);
     if (jdisk_write_hangs(j)) { /* A18: entries would pile up in memory, so it only answers */
         j->ack_due = j->ack_due || (m->append.stamp != 0 && !overheard);
@@ -804,11 +815,12 @@ void jrepl_flush(struct journal *j, bool more)
 
 uint64_t jrepl_deadline(struct journal *j)
 {
-    uint64_t at = j->heartbeat_ms, other, allowed = jtime_commit_ms(j);
+    uint64_t at, other, allowed = jtime_commit_ms(j);
 
     if (j->role != JOURNAL_LEADER) {
         return UINT64_MAX;
     }
+    at = jquiet_heartbeat_due_ms(j);
     if (j->commit < jlog_last(&j->log)) {
         other = caught_up_ms(j); /* the times of jrepl_timers() */
         other = (other > j->commit_ms ? other : j->commit_ms) + allowed + 1;

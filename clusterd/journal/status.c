@@ -32,6 +32,13 @@ bool journal_heard_lately(const struct journal *j, uint64_t now_ms)
                                                         : j->config.election_ms);
 }
 
+bool journal_is_in_contact(const struct journal *j, uint64_t now_ms)
+{
+    uint32_t quiet_ms = journal_quiet_ms(j);
+
+    return now_ms < quiet_ms || journal_heard_lately(j, now_ms - quiet_ms);
+}
+
 uint64_t journal_heard_ms(const struct journal *j)
 {
     return j->role == JOURNAL_LEADER ? jrepl_quorum_ms(j) : j->heard_ms;

@@ -92,7 +92,8 @@ static void track_time_without_messages(struct journal *j, const struct journal_
 {
     if (event->type == JOURNAL_EV_MESSAGE) {
         j->stall.message_ms = j->now_ms;
-    } else if (event->type == JOURNAL_EV_TICK && j->now_ms > j->stall.message_ms + j->config.election_ms) {
+    } else if (event->type == JOURNAL_EV_TICK &&
+               j->now_ms > j->stall.message_ms + journal_quiet_ms(j) + j->config.election_ms) {
         j->stall.seen_ms = j->now_ms;
         j->stall.ring_ms = event->tick.ring_ms;
     }

@@ -33,6 +33,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/consensus/persist.c clusterd/shell/consensus/persist.h \
 	clusterd/shell/consensus/proposals.c clusterd/shell/consensus/proposals.h \
 	clusterd/shell/consensus/pulse.c clusterd/shell/consensus/pulse.h \
+	clusterd/shell/consensus/quiet.c clusterd/shell/consensus/quiet.h \
 	clusterd/shell/consensus/snapshot_codec.c clusterd/shell/consensus/snapshot_codec.h \
 	clusterd/shell/consensus/status.c clusterd/shell/consensus/status.h \
 	clusterd/shell/consensus/trail.c clusterd/shell/consensus/trail.h \

@@ -1,5 +1,6 @@
 /* shell.c - connects the shell's modules, and runs the loop in which each module does its pending work. */
 #include "shell/shell.h"
+#include "shell/consensus/quiet.h"
 #include "shell/shell_impl.h"
 
 #include <assert.h>
@@ -481,7 +482,7 @@ void shell_run_pending_work(struct shell *sh)
     for (unsigned turn = 0; turn < TURNS_MAX && more && !sh->base.failed; turn++) {
         persist_reload_journal_if_due(&sh->persist);
         witness_open_or_close_as_needed(&sh->witness);
-        driver_run_journal_timers(&sh->driver);
+        driver_run_journal_timers(&sh->driver, quiet_allowed_ms(&sh->lease));
         driver_deliver_io_results(&sh->driver);
         witness_pulse_exchange_notes(&sh->witness_pulse);
         if (presence_refresh_if_due(&sh->presence, own_health_problems(sh))) {

@@ -362,6 +362,7 @@ static void begin(uint64_t seed)
     }
     sim.member_permille = chance(300) ? 100 : 10;
     sim.message_bytes = chance(600) ? (uint32_t)(200 + draw(800)) : 0;
+    sim.quiet_ms = seed % 4 == 1 ? JOURNAL_QUIET_MAX_MS : seed % 4 == 2 ? 120 : 0;
     draw_disaster();
     draw_strays();
     draw_large();

@@ -239,7 +239,7 @@ struct sim {
     /* The seed's character. */
     unsigned fault_every_ms, client_every_ms, loss_permille, stray_permille, write_ms_max, big_permille,
         member_permille, fragile_permille, away_ms;
-    uint32_t message_bytes;
+    uint32_t message_bytes, quiet_ms;
     bool witness; /* there is one (A12); each I/O there takes up to witness_ms */
     unsigned witness_ms;
     /* Only for the runs of jsim_pair.h. */

@@ -460,6 +460,7 @@ void node_item(struct node *n, struct item *item)
     case ITEM_TICK:
         if (n->tick_at == item->at || n->tick_at <= sim.now) {
             n->tick_at = 0;
+            ev.tick.quiet_ms = sim.quiet_ms;
             node_step(n, &ev);
         }
         break;

@@ -39,6 +39,11 @@ tests_unit_test_journal_slow_disk_SOURCES = tests/unit/test_journal_slow_disk.c
 tests_unit_test_journal_slow_disk_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_journal_slow_disk_LDADD = $(journal_tests_ldadd)
 
+check_PROGRAMS += tests/unit/test_journal_quiet
+tests_unit_test_journal_quiet_SOURCES = tests/unit/test_journal_quiet.c
+tests_unit_test_journal_quiet_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_journal_quiet_LDADD = $(journal_tests_ldadd)
+
 check_PROGRAMS += tests/unit/test_journal_transfer
 tests_unit_test_journal_transfer_SOURCES = tests/unit/test_journal_transfer.c
 tests_unit_test_journal_transfer_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -56,7 +56,7 @@ void kit_persisted(struct kit *k, enum journal_persisted result)
 
 void kit_wait(struct kit *k, uint64_t ms)
 {
-    struct journal_event ev = {.type = JOURNAL_EV_TICK};
+    struct journal_event ev = {.type = JOURNAL_EV_TICK, .tick.quiet_ms = k->quiet_ms};
     uint64_t end = k->now + ms;
 
     while (k->deadline <= end) {

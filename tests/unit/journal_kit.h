@@ -24,6 +24,7 @@ struct kit {
     struct journal_config config;
     unsigned n; /* nodes of the cluster */
     uint64_t now;
+    uint32_t quiet_ms;              /* what the ticks allow */
     bool hold;                      /* PERSISTED is not answered by itself: kit_persisted() does */
     uint64_t pending;               /* seq of the PERSIST that waits */
     unsigned persists;              /* how many there were */

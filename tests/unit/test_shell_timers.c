@@ -10,6 +10,7 @@
 
 #include "core/state_edit.h"
 #include "journal/internal.h"
+#include "shell/consensus/quiet.h"
 #include "tests/unit/shell_peer.h"
 
 /* A15, N2: the coordinator has hung; that the other one is back, and observes, waits unread. */
@@ -264,12 +265,35 @@ static void the_time_to_rejoin_restarts_only_after_a_network_change(void **state
     }
 }
 
+static void heartbeats_slow_down_only_within_the_margin_of_the_lease(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    k.ring_ms = 2200;
+    assert_int_equal(quiet_allowed_ms(&k.sh->lease), 0); /* heartbeat_ms is set */
+    k.sh->base.cfg.heartbeat_ms = 0;
+    assert_int_equal(quiet_allowed_ms(&k.sh->lease), 400);
+    k.ring_ms = 660;
+    assert_int_equal(quiet_allowed_ms(&k.sh->lease), 120);
+    k.ring_ms = 12900; /* self-fencing begins after 15 s, and a new ring needs 2 s more */
+    assert_int_equal(quiet_allowed_ms(&k.sh->lease), 100);
+    k.ring_ms = 20000;
+    assert_int_equal(quiet_allowed_ms(&k.sh->lease), 0);
+    k.ring_ms = 2200;
+    k.sh->replica.st->level = 10; /* 1.2.0 would depose the coordinator */
+    assert_int_equal(quiet_allowed_ms(&k.sh->lease), 0);
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_has_hung_listens_before_it_fences),
         cmocka_unit_test(no_grace_ends_while_no_majority_answers),
         cmocka_unit_test(a_late_own_message_does_not_hide_an_observer),
+        cmocka_unit_test(heartbeats_slow_down_only_within_the_margin_of_the_lease),
         cmocka_unit_test(who_hangs_often_fences_all_the_same),
         cmocka_unit_test(who_has_hung_listens_before_it_gives_up),
         cmocka_unit_test(a_time_begins_anew_in_each_term),

@@ -42,7 +42,7 @@ bool local_state_has_joined(const struct local_state *r)
 
 bool local_state_is_current(const struct local_state *r)
 {
-    return journal_is_open(r->j) && journal_heard_lately(r->j, r->base->now) && !r->rebuild &&
+    return journal_is_open(r->j) && journal_is_in_contact(r->j, r->base->now) && !r->rebuild &&
            r->applied >= journal_heard_commit(r->j);
 }
 
@@ -50,7 +50,8 @@ bool local_state_has_coordinator(const struct local_state *r)
 {
     uint64_t slack = journal_is_coordinator(r->j) ? journal_slack_ms(r->j) + journal_witness_lag_ms(r->j) : 0;
 
-    return journal_is_open(r->j) && r->base->now < journal_heard_ms(r->j) + COORDINATOR_FRESH_MS + slack;
+    return journal_is_open(r->j) &&
+           r->base->now < journal_heard_ms(r->j) + COORDINATOR_FRESH_MS + slack + journal_quiet_ms(r->j);
 }
 
 bool local_state_is_coordinator(const struct local_state *r)

@@ -253,12 +253,13 @@ int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actio
     return rc;
 }
 
-void driver_run_journal_timers(struct driver *d)
+void driver_run_journal_timers(struct driver *d, uint32_t quiet_ms)
 {
-    struct journal_event tick = {.type = JOURNAL_EV_TICK};
+    struct journal_event tick = {.type = JOURNAL_EV_TICK, .tick.quiet_ms = quiet_ms};
 
-    if (d->unsettled || d->base->now >= d->journal_ms) {
+    if (d->unsettled || d->base->now >= d->journal_ms || quiet_ms != d->quiet_ms) {
         d->unsettled = false;
+        d->quiet_ms = quiet_ms;
         tick.tick.ring_ms = d->base->p.msg.ring_ms(d->base->p.msg.ctx);
         driver_feed(d, &tick, NULL);
     }

@@ -20,6 +20,7 @@ struct driver {
     struct cluster_clock clock;
     struct buf open_data;        /* payload of this node's OPEN entries */
     uint64_t journal_ms;         /* when the journal's timers must next run */
+    uint32_t quiet_ms;           /* as given to the last tick */
     bool unsettled;              /* new entries are unwritten until driver_run_journal_timers() runs */
     struct journal_uuid cluster; /* the cluster in which local->job_mark is valid */
     const char *broken;          /* the first inconsistency found in the state, logged once; or NULL */
@@ -33,8 +34,9 @@ void driver_fini(struct driver *d);
 int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actions *out);
 /* Passes the queued disk and witness results to the journal. */
 void driver_deliver_io_results(struct driver *d);
-/* Runs the journal's timers, and writes the entries received or proposed since the last tick. */
-void driver_run_journal_timers(struct driver *d);
+/* Runs the journal's timers, and writes the entries received or proposed since the last tick. `quiet_ms` may
+ * be added to the interval of this node's heartbeats (quiet.h). */
+void driver_run_journal_timers(struct driver *d, uint32_t quiet_ms);
 /* Returns true if driver_deliver_io_results() or driver_run_journal_timers() has work to do. */
 bool driver_has_pending_work(const struct driver *d);
 /* Appends an event to the journal, with the present time, and sets *index to its position. Returns an error

@@ -215,12 +215,24 @@ static void save_contact_if_due(struct lease *l)
 
 /* ---- expiry ---- */
 
+/* Returns how long a healthy node can be without contact when another host crashes. */
+static uint64_t ring_change_ms(const struct lease *l)
+{
+    return l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS;
+}
+
 uint64_t lease_slow_ring_extension_ms(const struct lease *l)
 {
-    uint64_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS,
-             begin = percent_of_no_quorum_timeout(l, BEGIN_PERCENT);
+    uint64_t ring = ring_change_ms(l), begin = percent_of_no_quorum_timeout(l, BEGIN_PERCENT);
 
     return ring > begin ? ring - begin : 0;
+}
+
+uint64_t lease_spare_ms(const struct lease *l)
+{
+    uint64_t ring = ring_change_ms(l), begin = percent_of_no_quorum_timeout(l, BEGIN_PERCENT);
+
+    return begin > ring ? begin - ring : 0;
 }
 
 uint32_t lease_ring_timeout_if_too_slow(const struct lease *l)
@@ -279,7 +291,7 @@ static bool expects_witness_vote(const struct lease *l)
 uint64_t lease_self_fencing_due_ms(const struct lease *l)
 {
     uint64_t begin = lease_time_at_timeout_percent(l, BEGIN_PERCENT);
-    uint64_t ring = l->gathered_ms + l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS;
+    uint64_t ring = l->gathered_ms + ring_change_ms(l);
 
     if (expects_witness_vote(l)) {
         begin = lease_time_at_timeout_percent(l, FORCE_PERCENT);

@@ -53,6 +53,8 @@ bool lease_is_renewed_by_heartbeats(const struct lease *l);
 /* Returns how much a slow corosync extends the lease. Its timeouts grow with the number of nodes
  * (corosync.conf(5), token_coefficient). */
 uint64_t lease_slow_ring_extension_ms(const struct lease *l);
+/* Returns by how much the time until self-fencing exceeds what corosync needs to remove a dead host. */
+uint64_t lease_spare_ms(const struct lease *l);
 /* Returns the start of the lease: the last contact with a majority. */
 uint64_t lease_last_contact_ms(const struct lease *l);
 /* Returns the time when this percentage of no_quorum_timeout_ms has passed since the start of the lease. */

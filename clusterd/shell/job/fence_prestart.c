@@ -7,12 +7,12 @@
 #define AGENTS_EACH 2   /* one for "off", one for "status" (fencing.c) */
 
 /* Returns how long no messages must arrive until nodes are suspected: two heartbeat intervals, which
- * clusterd.conf can lengthen. */
+ * clusterd.conf can lengthen, and what the coordinator has added to one of them. */
 static uint64_t silence_threshold_ms(const struct fence_prestart *d)
 {
     uint64_t two = 2 * (uint64_t)d->base->cfg.heartbeat_ms;
 
-    return two > QUIET_MS ? two : QUIET_MS;
+    return (two > QUIET_MS ? two : QUIET_MS) + journal_quiet_ms(d->local->j);
 }
 
 /* Returns true if messages have stopped arriving, even this node's own, although a coordinator was active

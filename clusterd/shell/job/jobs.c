@@ -167,6 +167,9 @@ void jobs_start(struct jobs *js)
     if (!local_state_may_act(js->local) || lease_is_expired(js->lease) || js->digest->disputed) {
         return;
     }
+    if (!journal_heard_lately(js->local->j, js->base->now)) {
+        return; /* C2: between rare heartbeats, a delayed job waits for the next one */
+    }
     for (unsigned i = 0; i < js->local->st->jobs && !js->base->failed; i++) {
         const struct job *j = &js->local->st->job[i];
         char why[TEXT_SIZE];
