@@ -1,4 +1,5 @@
 /* VirtualMachine: one libvirt domain as an OCF resource. */
+#include "base/resident.h"
 #include "vm/action.h"
 
 static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) OCF_PARAMS_END};
@@ -80,7 +81,12 @@ static const struct ocf_agent agent = {
     NULL,
 };
 
-int main(int argc, char **argv)
+static int run_action(int argc, char **argv)
 {
     return action_main(&agent, actions, sizeof actions / sizeof actions[0], argc, argv);
+}
+
+int main(int argc, char **argv)
+{
+    return resident_main(run_action, argc, argv);
 }

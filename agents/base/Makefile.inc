@@ -6,6 +6,7 @@ libagents_a_SOURCES += \
 	agents/base/job.c agents/base/job.h \
 	agents/base/meter.c agents/base/meter.h \
 	agents/base/ocf.c agents/base/ocf.h \
+	agents/base/resident.c agents/base/resident.h \
 	agents/base/pause.c agents/base/pause.h \
 	agents/base/program.c agents/base/program.h \
 	agents/base/qemu.c agents/base/qemu.h \

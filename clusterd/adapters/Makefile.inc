@@ -28,6 +28,8 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/runner/child.c clusterd/adapters/runner/child.h \
 	clusterd/adapters/runner/name_check.c clusterd/adapters/runner/name_check.h \
 	clusterd/adapters/runner/program.c clusterd/adapters/runner/program.h \
+	clusterd/adapters/runner/resident.c clusterd/adapters/runner/resident.h \
+	clusterd/common/resident_protocol.h \
 	clusterd/adapters/runner/run_secrets.c clusterd/adapters/runner/run_secrets.h \
 	clusterd/adapters/runner/runner.c clusterd/adapters/runner/runner.h \
 	clusterd/adapters/runner/standby.c clusterd/adapters/runner/standby.h \

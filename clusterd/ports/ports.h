@@ -107,6 +107,7 @@ struct run_spec {
     const char *agent;      /* "VirtualMachine", "SharedVolume", or "fence_ipmilan" */
     const char *action;     /* "start", "migrate_to", …, "off", "status" */
     bool urgent;            /* it waits for no others' starts, as a fence agent does not */
+    bool is_probe;          /* an action of VirtualMachine that changes no VM; its resident copy runs it */
     bool goes_on;           /* with what a program before it has begun: ahead of all that wait */
     bool bars_node;         /* N1, D20: a program that counts for fence_orphans() */
     const char *serial;     /* programs with the same word run one after the other; NULL: at once */

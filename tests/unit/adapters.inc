@@ -27,6 +27,11 @@ check_PROGRAMS += tests/unit/test_history
 tests_unit_test_history_SOURCES = tests/unit/test_history.c
 tests_unit_test_history_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(SQLITE_CFLAGS)
 tests_unit_test_history_LDADD = $(store_tests_ldadd)
+check_PROGRAMS += tests/unit/test_resident
+tests_unit_test_resident_SOURCES = tests/unit/test_resident.c agents/base/resident.c
+tests_unit_test_resident_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS)
+tests_unit_test_resident_LDADD = libadapters.a libcommon.a $(CMOCKA_LIBS) $(GLIB_LIBS)
+
 check_PROGRAMS += tests/unit/test_standby
 tests_unit_test_standby_SOURCES = tests/unit/test_standby.c
 tests_unit_test_standby_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(GLIB_CFLAGS)

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glib-unix.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdint.h>
@@ -49,14 +50,38 @@ static int spawn_child(const struct child_spec *s, pid_t *pid)
     return rc;
 }
 
+int child_adopt(pid_t pid, struct child *c)
+{
+    int rc;
+
+    *c = (struct child){.pid = pid, .pidfd = (int)syscall(SYS_pidfd_open, pid, 0)};
+    if (c->pidfd >= 0) {
+        return 0;
+    }
+    rc = errno; /* without a pidfd, the child's exit would go unnoticed */
+    (void)kill(-pid, SIGKILL);
+    (void)waitpid(pid, NULL, 0);
+    return rc;
+}
+
 int child_start(const struct child_spec *s, struct child *c)
 {
-    int rc = spawn_child(s, &c->pid);
+    pid_t pid = 0;
+    int rc = spawn_child(s, &pid);
 
-    if (rc == 0 && (c->pidfd = (int)syscall(SYS_pidfd_open, c->pid, 0)) < 0) {
-        rc = errno; /* without a pidfd, the child's exit would go unnoticed */
-        (void)kill(-c->pid, SIGKILL);
-        (void)waitpid(c->pid, NULL, 0);
-    }
-    return rc;
+    return rc != 0 ? rc : child_adopt(pid, c);
+}
+
+static gboolean reap(gint pidfd, GIOCondition condition, gpointer pid)
+{
+    (void)condition;
+    (void)waitpid(GPOINTER_TO_INT(pid), NULL, WNOHANG);
+    (void)close(pidfd);
+    return G_SOURCE_REMOVE;
+}
+
+void child_discard(const struct child *c)
+{
+    (void)kill(c->pid, SIGKILL);
+    (void)g_unix_fd_add(c->pidfd, G_IO_IN, reap, GINT_TO_POINTER(c->pid));
 }

@@ -22,7 +22,11 @@ struct child {
     int pidfd; /* readable after the child exits; the caller closes it */
 };
 
-/* Returns 0 or an errno value. */
+/* These two return 0 or an errno value. child_adopt() is for an existing child that leads a process group,
+ * and kills it if it fails. */
 int child_start(const struct child_spec *s, struct child *c);
+int child_adopt(pid_t pid, struct child *c);
+/* Kills the child. The main loop reaps it, and closes its pidfd. */
+void child_discard(const struct child *c);
 
 #endif

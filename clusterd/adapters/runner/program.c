@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -369,6 +370,17 @@ static int open_feed(int *feed)
     return ends[0];
 }
 
+static int open_socket(int *other_end)
+{
+    int ends[2];
+
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0) {
+        return -1;
+    }
+    *other_end = ends[1];
+    return ends[0];
+}
+
 static int open_lock(const char *path, bool take)
 {
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -383,7 +395,11 @@ static int open_lock(const char *path, bool take)
 static bool plumbing_open(struct plumbing *f, const struct program_spec *s)
 {
     *f = (struct plumbing){.in = -1, .feed = -1, .out = {-1, -1}, .err = {-1, -1}, .lock = -1};
-    f->in = s->later ? open_feed(&f->feed) : open_input(s->input);
+    if (s->socket != NULL) {
+        f->in = open_socket(&f->feed);
+    } else {
+        f->in = s->later ? open_feed(&f->feed) : open_input(s->input);
+    }
     if (f->in < 0 || pipe2(f->out, O_CLOEXEC) < 0 || pipe2(f->err, O_CLOEXEC) < 0 ||
         fcntl(f->out[0], F_SETFL, O_NONBLOCK) < 0 || fcntl(f->err[0], F_SETFL, O_NONBLOCK) < 0) {
         return false;
@@ -404,7 +420,7 @@ static int start(struct program *p, const struct program_spec *s, const struct p
                                     .env = (const char *const *)s->env->pdata,
                                     .fd = {f->in, f->out[1], f->err[1], f->lock}};
     struct child c;
-    int rc = child_start(&spec, &c);
+    int rc = s->start != NULL ? s->start(s->start_ctx, &spec, &c) : child_start(&spec, &c);
 
     if (rc == 0) {
         p->pid = c.pid;
@@ -441,6 +457,9 @@ struct program *program_start(const struct program_spec *s, void (*line)(void *c
             p->feed = f.feed;
             p->lock = f.lock;
             f.feed = f.lock = -1;
+        } else if (s->socket != NULL) {
+            *s->socket = f.feed;
+            f.feed = -1;
         }
     } else {
         (void)err_set(err, RC_FAILED, "cannot run '%s': %s", s->path, strerror(rc));

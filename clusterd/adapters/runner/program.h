@@ -5,6 +5,7 @@
 #ifndef CLUSTERD_ADAPTERS_PROGRAM_H
 #define CLUSTERD_ADAPTERS_PROGRAM_H
 
+#include "adapters/runner/child.h"
 #include "common/err.h"
 #include "ports/ports.h"
 
@@ -21,6 +22,10 @@ struct program_spec {
     bool whole;          /* its output is kept as it is, and has no progress */
     bool later;          /* its standard input comes by program_feed(); until then it has no lock */
     char *lock_path;     /* inherited open, with a shared flock; NULL: none */
+    int *socket; /* not NULL: its standard input is a SOCK_SEQPACKET socket, whose other end is stored here */
+    /* Takes the place of child_start(), if it is set. */
+    int (*start)(void *ctx, const struct child_spec *s, struct child *c);
+    void *start_ctx;
 };
 void program_spec_init(struct program_spec *s);
 void program_spec_fini(struct program_spec *s);

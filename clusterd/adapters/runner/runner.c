@@ -2,6 +2,7 @@
 
 #include "adapters/runner/name_check.h"
 #include "adapters/runner/program.h"
+#include "adapters/runner/resident.h"
 #include "adapters/runner/run_secrets.h"
 #include "adapters/runner/standby.h"
 #include "adapters/runner/alert_input.h"
@@ -31,6 +32,7 @@ struct runner {
     bool no_orphans;         /* seen once, true for ever */
     char *lock_path;
     struct standby *standby;
+    struct resident *resident; /* of the VM agent */
 };
 
 struct run {
@@ -234,6 +236,10 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
     run->spec.path = g_strdup_printf("%s/%s", run->r->c.agent_dir, spec->agent);
     run->spec.action = g_strdup(spec->action);
     run->spec.lock_path = spec->bars_node ? g_strdup(run->r->lock_path) : NULL;
+    if (spec->is_probe) {
+        run->spec.start = resident_start_child;
+        run->spec.start_ctx = run->r->resident;
+    }
     g_ptr_array_add(env, g_strdup("OCF_ROOT=" CLUSTERD_OCF_ROOT));
     g_ptr_array_add(env, g_strdup("OCF_RA_VERSION_MAJOR=1"));
     g_ptr_array_add(env, g_strdup("OCF_RA_VERSION_MINOR=1"));
@@ -261,7 +267,7 @@ static void build_ocf(struct run *run, const struct run_spec *spec)
     add_document(run, spec->xml_uuid, "next", ".next.xml", spec->next_xml, env);
     add_document(run, spec->xml_uuid, "paths", ".paths", spec->paths, env);
     add_document(run, spec->xml_uuid, "disk_users", ".users", spec->disk_users, env);
-    if (strcmp(spec->action, "images") == 0) {
+    if (strcmp(spec->action, "images") == 0 || strcmp(spec->action, "disks") == 0) {
         /* This list stays, because drain-on-shutdown needs it to recognize a deleted image (D11). */
         add_document(run, spec->xml_uuid, "images", ".look.images", spec->images, env);
     } else if (spec->xml_uuid && spec->images && !run->refused) {
@@ -392,6 +398,11 @@ static bool waited_too_long(const struct run *run)
     return g_get_monotonic_time() - run->since_us > (gint64)run->timeout_ms * 1000;
 }
 
+static bool is_probe(const struct run *run)
+{
+    return run->spec.start != NULL;
+}
+
 /* The first that may go now. */
 static struct run *next_run(struct runner *r)
 {
@@ -403,7 +414,10 @@ static struct run *next_run(struct runner *r)
         if (run->refused || run->cancelled || waited_too_long(run)) {
             return run;
         }
-        if ((!full || run->urgent) && (!run->serial || !serial_taken(r, run, l))) {
+        if ((full && !run->urgent) || (run->serial && serial_taken(r, run, l))) {
+            continue;
+        }
+        if (!is_probe(run) || resident_prepare(r->resident)) {
             return run;
         }
     }
@@ -451,6 +465,20 @@ static void hurry(struct runner *r)
         r->turn = 0;
     }
     consider(r);
+}
+
+static void on_resident_changed(void *ctx, const char *failure)
+{
+    struct runner *r = ctx;
+
+    for (GList *l = r->waiting.head; l != NULL && failure != NULL; l = l->next) {
+        struct run *run = l->data;
+
+        if (is_probe(run) && run->refused == NULL) {
+            run->refused = g_strdup(failure);
+        }
+    }
+    hurry(r);
 }
 
 /* ---- the port ---- */
@@ -580,6 +608,7 @@ struct runner *runner_new(const struct runner_config *c, struct err *err)
 {
     struct runner *r = g_new0(struct runner, 1);
     char *dir = g_strdup_printf("%s/fence", c->run_dir);
+    g_autofree char *vm_agent = g_strdup_printf("%s/VirtualMachine", c->agent_dir);
 
     r->c = *c;
     r->cap = MAX(4 * g_get_num_processors(), 8);
@@ -587,6 +616,7 @@ struct runner *runner_new(const struct runner_config *c, struct err *err)
     g_queue_init(&r->running);
     r->lock_path = g_strdup_printf("%s/%016" PRIx64 ".lock", dir, c->session);
     r->standby = standby_new(c->keeper_program, r->lock_path);
+    r->resident = resident_new(vm_agent, on_resident_changed, r);
     if (mkdir(dir, 0700) < 0 && errno != EEXIST) {
         (void)err_set(err, RC_IO, "cannot create directory '%s': %s", dir, strerror(errno));
         runner_free(r);
@@ -607,6 +637,7 @@ void runner_free(struct runner *r)
     g_queue_clear_full(&r->waiting, (GDestroyNotify)run_free);
     g_queue_clear_full(&r->running, (GDestroyNotify)run_free);
     standby_free(r->standby);
+    resident_free(r->resident);
     g_free(r->lock_path);
     g_free(r);
 }

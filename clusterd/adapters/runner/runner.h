@@ -10,6 +10,8 @@
  * environment is ours, not the daemon's; every program leads a process group of its own. Programs of alerts:
  * alert_input.h.
  *
+ * Probes of the VirtualMachine agent are forked from a resident copy of it (resident.h).
+ *
  * Deadline: at timeout_ms SIGTERM to the group, 3 s later SIGKILL, 2 s later the result is given even though
  * the process still hangs in the kernel; its `serial` stays taken until it has ended (C4).
  *

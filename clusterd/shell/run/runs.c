@@ -116,6 +116,7 @@ int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct pa
     if (param->failed) {
         base_fail_fatally(rs->base, "out of memory");
     }
+    base_log(rs->base, LOG_L_DEBUG, "running agent %s, action %s", spec->agent, spec->action);
     spec->param = param->kv;
     spec->params = param->n;
     rc = rs->base->failed ? RC_NO_MEMORY : rs->base->p.run.run(rs->base->p.run.ctx, spec);
@@ -123,12 +124,18 @@ int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct pa
     return rc;
 }
 
-int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param)
+static int run_with_host_params(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param)
 {
     params_put(param, VM_PARAM(hypervisor), "%s", rs->base->cfg.hypervisor);
     params_put(param, VM_PARAM(lock_dir), "%s", rs->base->cfg.agent_lock_dir);
     params_put(param, VM_PARAM(volume_dir), "%s", rs->base->cfg.volume_dir);
     return run_program(rs, r, spec, param);
+}
+
+int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param)
+{
+    spec->is_probe = true;
+    return run_with_host_params(rs, r, spec, param);
 }
 
 const struct vm_next *run_get_pending_vm_edit(const struct vm *vm)
@@ -172,7 +179,8 @@ int run_vm_agent_with_spec(struct runs *rs, struct run *r, const struct vm *vm, 
     params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
     /* An action that stops the VM reports its final definition. */
     run_put_xml_comparison_params(r, vm, spec, param);
-    return run_agent(rs, r, spec, param);
+    spec->is_probe = strcmp(spec->action, "monitor") == 0;
+    return run_with_host_params(rs, r, spec, param);
 }
 
 int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,

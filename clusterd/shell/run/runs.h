@@ -123,8 +123,8 @@ bool runs_any_with_purpose(const struct runs *rs, enum run_purpose purpose);
 /* Starts the program through the runner port, and gives the run a new ID. This and all following functions
  * that start a program free `param`. */
 int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
-/* Runs the VirtualMachine agent as described by spec, and adds the parameters hypervisor, lock_dir and
- * volume_dir. */
+/* Runs a probe of the VirtualMachine agent as described by spec, and adds the parameters hypervisor, lock_dir
+ * and volume_dir. */
 int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
 /* Returns the edited definition that takes effect at the VM's next start, or NULL if there is none or the
  * VM is being installed. */
