@@ -12,6 +12,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/disk_set.c clusterd/common/disk_set.h \
 	clusterd/common/err.c clusterd/common/err.h \
 	clusterd/common/hash.c clusterd/common/hash.h \
+	clusterd/common/libvirt_status.c clusterd/common/libvirt_status.h \
 	clusterd/common/backoff.h \
 	clusterd/common/file_io.h \
 	clusterd/common/free_space.h \

@@ -286,9 +286,15 @@ static void on_witness_done(void *ctx, const uint8_t *data, const struct err *er
     shell_witness_done(((struct daemon *)ctx)->shell, data, err);
 }
 
-static void on_look(void *ctx)
+static void on_look(void *ctx, const struct vm_change *change)
 {
-    shell_look(((struct daemon *)ctx)->shell);
+    struct shell *sh = ((struct daemon *)ctx)->shell;
+
+    if (change != NULL) {
+        shell_look_at_vm(sh, change);
+    } else {
+        shell_look(sh);
+    }
 }
 
 static void on_guest_failure(void *ctx, const char *line)

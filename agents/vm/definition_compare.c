@@ -13,6 +13,7 @@
 #include "domain/restart.h"
 #include "domain/xml_read.h"
 #include "vm/action.h"
+#include "vm/images.h"
 #include "vm/blockers.h"
 #include "vm/definition.h"
 #include "vm/definition_verdict.h"
@@ -23,6 +24,7 @@
 
 /* The domain being compared, or NULL if only its XML is available. */
 static virDomainPtr compared;
+static bool has_printed_update;
 
 #define FULL_S   300 /* seconds that a newly started guest gets to load its balloon driver */
 #define PAUSE_MS 150
@@ -217,6 +219,7 @@ static void print_update(const struct update *u)
         ocf_say("disks: as defined");
         return;
     }
+    has_printed_update = true;
     ocf_say("moved: %.*s", (int)u->f.changed.len, (const char *)u->f.changed.data);
     definition_report(&u->d, &u->next, &u->f);
 }
@@ -390,6 +393,10 @@ static int run_compare_definition_action(struct action *a)
                                                                   : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
     snapshots_sync_and_report(a->dom);
     vm_report_migration_blocker(a->dom);
+    /* The cluster must learn of a change without delay, and would discard a record of the old images. */
+    if (rc == OCF_SUCCESS && !has_printed_update) {
+        images_record_running_vm();
+    }
     return rc;
 }
 
@@ -398,7 +405,8 @@ const struct action_row action_disks = {
     .timeout_s = 10,
     .description =
         "reports whether a running VM still matches the domain XML in parameter 'config'. If the VM has "
-        "changed (for example by a snapshot or a hot-plugged device), prints the new domain XML.",
+        "changed (for example by a snapshot or a hot-plugged device), prints the new domain XML. "
+        "Otherwise, with image_check=running, also does the work of the action images.",
     .needs = NEEDS_DEFINITION | NEEDS_DOMAIN,
     .hangs = "libvirtd",
     .run = run_compare_definition_action,

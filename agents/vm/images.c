@@ -750,8 +750,16 @@ static int record_stopped_vm_images_in_child(void)
     return free_scan_and_return_ocf_code(&c, RC_OK);
 }
 
+static int record_running_vm_images_in_child(void)
+{
+    struct images_scan c = {.e = ERR_INIT};
+
+    (void)report_running_vm_images(&c, false); /* on failure, the cluster runs the action `images` */
+    return free_scan_and_return_ocf_code(&c, RC_OK);
+}
+
 /* Runs fn in a child and passes on its output. Returns -1 if the storage hangs, which must not prevent a
- * stop. */
+ * stop or a comparison. */
 static int run_in_child_with_timeout(int (*fn)(void))
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -774,6 +782,13 @@ int images_refuse_stop_if_image_deleted(void)
                ? ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
                                            "only in the running VM (D11)")
                : OCF_SUCCESS;
+}
+
+void images_record_running_vm(void)
+{
+    if (image_check_mode_is("running")) {
+        (void)run_in_child_with_timeout(record_running_vm_images_in_child);
+    }
 }
 
 void images_record_after_vm_stop(void)

@@ -8,7 +8,7 @@
 
 #include "base/files.h"
 #include "common/clock.h"
-#include "common/hash.h"
+#include "common/libvirt_status.h"
 #include "vm/action.h"
 #include "vm/cause.h"
 #include "vm/failed_guest.h"
@@ -187,47 +187,36 @@ static int ask_all(void)
     return rc;
 }
 
-/* Changes when the file, or what is in the folder, does; 0: it is not there. */
-static uint64_t revision(const char *dir, const char *name, const char *ext)
+/* Changes when the directory's entries do; 0: it does not exist. */
+static uint64_t revision_of_directory(const char *dir, const char *name)
 {
     char path[PATH_MAX];
     struct stat st;
 
-    if (snprintf(path, sizeof path, "%s/%s%s", dir, name, ext) >= PATH_MAX || stat(path, &st) < 0) {
+    if (snprintf(path, sizeof path, "%s/%s", dir, name) >= PATH_MAX || stat(path, &st) < 0) {
         return 0;
     }
     return (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec + st.st_ino + 1;
 }
 
-/*
- * libvirt rewrites the status file in each phase of an outgoing migration, during which the VM cannot be
- * changed. Returns a revision that covers only the domain XML then, or 0 if the VM is not migrating.
- */
-static uint64_t revision_during_migration(const char *name)
+/* Where libvirt keeps no status file (another version of it), each VM is worth a look once a minute. */
+static uint64_t revision_of_definition(const char *name)
 {
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
-    const char *job = strstr(virt_read_status_file(name, &status), " async='migration out'");
-    const char *xml = job != NULL ? strstr(job, "<domain ") : NULL;
+    uint64_t rev = libvirt_status_hash_definition(virt_read_status_file(name, &status));
 
-    return xml != NULL ? hash_bytes((struct hash){0, 0}, xml, strlen(xml)).lo : 0;
+    return rev != 0 ? rev : (uint64_t)monotonic_ms() / 60000 + 1;
 }
 
-/*
- * libvirt writes the file of a running domain anew when its disks have moved, and seldom else. Where it keeps
- * none (another version of it), each VM is worth a look once a minute.
- */
 static void take_revisions(struct inventory *inv)
 {
     for (size_t i = 0; i < inv->n; i++) {
         struct inventory_vm *v = &inv->vms[i];
 
-        if (v->seen.said == VIRT_ABSENT) {
-            continue;
+        if (v->seen.said != VIRT_ABSENT) {
+            v->rev = revision_of_definition(v->name) + 3 * revision_of_directory(SNAPSHOTS, v->name) +
+                     5 * revision_of_directory(CHECKPOINTS, v->name);
         }
-        v->rev = v->seen.locked ? revision_during_migration(v->name) : 0; /* an agent is at work */
-        v->rev = v->rev ? v->rev : revision(ocf_get("libvirt_run_dir"), v->name, ".xml");
-        v->rev = v->rev ? v->rev : (uint64_t)monotonic_ms() / 60000 + 1;
-        v->rev += 3 * revision(SNAPSHOTS, v->name, "") + 5 * revision(CHECKPOINTS, v->name, "");
     }
 }
 

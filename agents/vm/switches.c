@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/hash.h"
+#include "common/libvirt_status.h"
 #include "domain/snapshot.h"
 #include "domain/xml_read.h"
 #include "vm/action.h"
@@ -187,21 +188,9 @@ static int compare_stopped_vm(struct err *e)
 
 /* ---- the running VMs ---- */
 
-static bool status_says_running(const char *status)
-{
-    return strstr(status, "<domstatus state='running'") != NULL;
-}
-
 static void checksum_disks(const char *status, char out[33])
 {
-    struct hash sum = {status_says_running(status), 0};
-
-    for (const char *at = status, *end; (at = strstr(at, "<disk ")) != NULL; at = end) {
-        end = at + strlen("<disk ");
-        end = strstr(end, "</disk>") != NULL ? strstr(end, "</disk>") : end;
-        sum = hash_bytes(sum, at, (size_t)(end - at));
-    }
-    hash_hex(sum, out);
+    hash_hex((struct hash){libvirt_status_hash_disks(status), libvirt_status_says_running(status)}, out);
 }
 
 static bool has_unseen_disks(const char *name)
@@ -228,7 +217,7 @@ static int compare_running_vm(struct sample *s, struct err *e)
     if (lock < 0) {
         return lock;
     }
-    s->runs = status_says_running(status);
+    s->runs = libvirt_status_says_running(status);
     if (xml == NULL || end == NULL || end < xml) { /* the VM has stopped */
         return RC_OK;
     }

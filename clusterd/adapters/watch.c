@@ -1,6 +1,8 @@
 #include "adapters/watch.h"
 
 #include "adapters/log.h"
+#include "common/hash.h"
+#include "common/libvirt_status.h"
 
 #include <errno.h>
 #include <glib-unix.h>
@@ -16,15 +18,21 @@
 /* Files come and go by rename; a close after writing is a state rewritten in place. */
 #define WATCH_EVENTS (IN_CREATE | IN_DELETE | IN_MOVED_TO | IN_MOVED_FROM | IN_CLOSE_WRITE | IN_ONLYDIR)
 
+/* A status file at its last change. */
+struct status {
+    uint64_t all, definition, disks; /* hashes */
+    bool runs, arrives;
+};
+
 struct watch {
     char *dir;
     char *above[WATCH_ABOVE_MAX]; /* the folders in these are watched, too */
     unsigned aboves;
-    void (*look)(void *ctx);
+    void (*look)(void *ctx, const struct vm_change *change);
     void *ctx;
     int fd, dir_watch;
     GHashTable *rewritten; /* the names of the status files that have changed since the timer began */
-    GHashTable *checksums; /* of the status files' contents at their last change, by name */
+    GHashTable *statuses;  /* struct status, by the file's name */
     bool has_other_change;
     guint source, timer, retry;
     bool said;
@@ -32,10 +40,11 @@ struct watch {
 
 /* Returns NULL if the file is gone. libvirt records a job in it for each QMP command that it passes on, and a
  * backup sends dozens a second. That line is left out. */
-static char *checksum_status_file(const struct watch *w, const char *name)
+static struct status *read_status_file(const struct watch *w, const char *name)
 {
     g_autofree char *path = g_build_filename(w->dir, name, NULL);
     g_autofree char *text = NULL;
+    struct status *s;
     char *job, *line;
 
     if (!g_file_get_contents(path, &text, NULL, NULL)) {
@@ -47,22 +56,45 @@ static char *checksum_status_file(const struct watch *w, const char *name)
         }
         memmove(line, job + strlen(MODIFY_JOB), strlen(job + strlen(MODIFY_JOB)) + 1);
     }
-    return g_compute_checksum_for_string(G_CHECKSUM_SHA1, text, -1);
+    s = g_new(struct status, 1);
+    *s = (struct status){.all = hash_bytes((struct hash){0, 0}, text, strlen(text)).lo,
+                         .definition = libvirt_status_hash_definition(text),
+                         .disks = libvirt_status_hash_disks(text),
+                         .runs = libvirt_status_says_running(text),
+                         .arrives = strstr(text, " async='migration in'") != NULL};
+    return s;
 }
 
-static void compare_status_file(gpointer name, gpointer unused, gpointer ctx)
+/* D19. libvirt's hook handles a VM that stops, and records the disks that one arrives with. A VM that begins
+ * to run might have been started from an image that it had left. */
+static bool may_have_switched_disks(const struct status *before, const struct status *now)
+{
+    if (now == NULL || now->arrives) {
+        return false;
+    }
+    return before == NULL || now->disks != before->disks || (now->runs && !before->runs && !before->arrives);
+}
+
+static void compare_status_file(gpointer file, gpointer unused, gpointer ctx)
 {
     struct watch *w = ctx;
-    char *checksum = checksum_status_file(w, name);
+    const struct status *before = g_hash_table_lookup(w->statuses, file);
+    struct status *now = read_status_file(w, file);
+    g_autofree char *name = g_strndup(file, strlen(file) - strlen(".xml"));
+    bool both = before != NULL && now != NULL;
+    const struct vm_change change = {.name = name,
+                                     .is_gone = now == NULL,
+                                     .definition = both && now->definition != before->definition,
+                                     .disks = may_have_switched_disks(before, now)};
 
     (void)unused;
-    if (checksum == NULL || g_strcmp0(checksum, g_hash_table_lookup(w->checksums, name)) != 0) {
-        w->has_other_change = true;
+    if (!w->has_other_change && (!both || now->all != before->all)) {
+        w->look(w->ctx, &change);
     }
-    if (checksum == NULL) {
-        (void)g_hash_table_remove(w->checksums, name);
+    if (now == NULL) {
+        (void)g_hash_table_remove(w->statuses, file);
     } else {
-        (void)g_hash_table_replace(w->checksums, g_strdup(name), checksum);
+        (void)g_hash_table_replace(w->statuses, g_strdup(file), now);
     }
 }
 
@@ -75,19 +107,19 @@ static gboolean on_timer(gpointer ctx)
     g_hash_table_remove_all(w->rewritten);
     if (w->has_other_change) {
         w->has_other_change = false;
-        w->look(w->ctx);
+        w->look(w->ctx, NULL);
     }
     return G_SOURCE_REMOVE;
 }
 
-/* libvirt writes NAME.xml.new, and renames it to NAME.xml. */
+/* libvirt writes NAME.xml.new, and renames it to NAME.xml. NAME.pid comes and goes with that file. */
 static void record_change(struct watch *w, const struct inotify_event *e)
 {
     const char *name = e->wd == w->dir_watch && e->len > 0 ? e->name : "";
 
     if (g_str_has_suffix(name, ".xml")) {
         (void)g_hash_table_add(w->rewritten, g_strdup(name));
-    } else if (!g_str_has_suffix(name, ".xml.new")) {
+    } else if (!g_str_has_suffix(name, ".xml.new") && !g_str_has_suffix(name, ".pid")) {
         w->has_other_change = true;
     }
 }
@@ -177,7 +209,7 @@ static gboolean on_events(gint fd, GIOCondition cond, gpointer ctx)
     return G_SOURCE_CONTINUE;
 }
 
-struct watch *watch_new(const char *dir, void (*look)(void *ctx), void *ctx)
+struct watch *watch_new(const char *dir, void (*look)(void *ctx, const struct vm_change *change), void *ctx)
 {
     struct watch *w = g_new0(struct watch, 1);
 
@@ -185,7 +217,7 @@ struct watch *watch_new(const char *dir, void (*look)(void *ctx), void *ctx)
     w->look = look;
     w->ctx = ctx;
     w->rewritten = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
-    w->checksums = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    w->statuses = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     w->fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
     if (w->fd < 0) {
         log_warning("cannot initialize inotify: %s; VM state changes are detected only by periodic checks",
@@ -225,7 +257,7 @@ void watch_free(struct watch *w)
         g_free(w->above[i]);
     }
     g_hash_table_destroy(w->rewritten);
-    g_hash_table_destroy(w->checksums);
+    g_hash_table_destroy(w->statuses);
     g_free(w->dir);
     g_free(w);
 }

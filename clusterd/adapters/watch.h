@@ -10,12 +10,14 @@
 #ifndef CLUSTERD_ADAPTERS_WATCH_H
 #define CLUSTERD_ADAPTERS_WATCH_H
 
+#include "ports/ports.h"
+
 struct watch;
 
-/* Calls look() at most once in 50 ms while there are changes. Rewriting a status file with the same contents
- * is not a change. A folder that does not exist (libvirt was never started) is looked for every few seconds.
- */
-struct watch *watch_new(const char *dir, void (*look)(void *ctx), void *ctx);
+/* Calls look() at most once in 50 ms for each VM whose status file has changed, or with NULL if anything may
+ * have changed. Rewriting a status file with the same contents is not a change. A folder that does not exist
+ * (libvirt was never started) is looked for every few seconds. */
+struct watch *watch_new(const char *dir, void (*look)(void *ctx, const struct vm_change *change), void *ctx);
 /* The same for the folders in `dir`, each with its files, as libvirt keeps a VM's snapshots. None need exist.
  */
 void watch_below(struct watch *w, const char *dir);

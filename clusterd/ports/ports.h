@@ -133,6 +133,13 @@ struct run_result {
     char reason[TEXT_SIZE]; /* the last ocf-exit-reason, or what else is known; word for word */
     const char *output;     /* its standard output, cut at 288 KiB, valid during the call */
 };
+/* What has changed in libvirt's status file of one VM. If no flag is set, it is the VM's state or job. */
+struct vm_change {
+    const char *name;
+    bool is_gone;    /* the file was removed */
+    bool definition; /* the domain XML or the block jobs */
+    bool disks;      /* the VM may have left a disk image (D19) */
+};
 struct runner_port {
     void *ctx;
     /* Starts it, or queues it when too many run; answers by shell_run_done, always later, never from inside.

@@ -195,8 +195,11 @@ static void init_reporting_modules(struct shell *sh)
     sh->runs = (struct runs){.base = &sh->base, .local = &sh->replica};
     sh->remote = (struct remote){
         .base = &sh->base, .presence = &sh->presence, .outbox = &sh->outbox, .runs = &sh->runs};
-    sh->follow = (struct follow){
-        .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+    sh->follow = (struct follow){.base = &sh->base,
+                                 .local = &sh->replica,
+                                 .proposals = &sh->proposals,
+                                 .runs = &sh->runs,
+                                 .images = &sh->images};
     sh->other_disks = (struct other_disks){.local = &sh->replica};
     sh->images = (struct image_watch){.base = &sh->base,
                                       .local = &sh->replica,
@@ -431,7 +434,7 @@ void shell_free(struct shell *sh)
         probes_fini(sh);
         other_disks_fini(&sh->other_disks);
         firmware_fini(&sh->firmware);
-        stalls_fini(&sh->inventory.stalls);
+        inventory_records_fini(&sh->inventory);
         volume_checks_fini(&sh->volume_checks);
         fence_probe_fini(&sh->fence_probe);
         self_stop_fini(&sh->self_stop);

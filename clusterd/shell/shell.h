@@ -57,6 +57,8 @@ void shell_witness_done(struct shell *sh, const uint8_t *data, const struct err 
 void shell_store_done(struct shell *sh, const struct store_result *r);
 /* Something happened to VMs outside our jobs (libvirt's events): look soon. */
 void shell_look(struct shell *sh);
+/* The same for a known change of one VM, which needs no look if a migration explains it. */
+void shell_look_at_vm(struct shell *sh, const struct vm_change *change);
 /* A guest's watchdog has expired, or it has panicked. `line` is a GUEST_FAILURE_LINE. */
 void shell_guest_failed(struct shell *sh, const char *line);
 /* Time passes: call at the time that shell_next_ms named, or earlier. */

@@ -403,6 +403,18 @@ void shell_look(struct shell *sh)
     }
 }
 
+void shell_look_at_vm(struct shell *sh, const struct vm_change *change)
+{
+    if (!shell_begin_entry_point(sh)) {
+        return;
+    }
+    if (change->disks) {
+        switches_request_check(&sh->switches);
+    }
+    inventory_on_vm_change(&sh->inventory, change);
+    shell_run_pending_work(sh);
+}
+
 void shell_guest_failed(struct shell *sh, const char *line)
 {
     if (shell_begin_entry_point(sh)) {

@@ -104,6 +104,13 @@ static void tell_disks(struct agent *a, int vm)
     }
 }
 
+/* Nobody replaces a simulated file, so every record has the same one. */
+static void images(struct agent *a)
+{
+    agent_say(a, "record: disk,vda,1,1,/image;\nrecorded: %s\n",
+              sim.vm[a->about].q[a->host] == Q_NONE ? "stopped" : "running");
+}
+
 static void disks(struct agent *a)
 {
     if (!sim.hosts[a->host].libvirt) {
@@ -117,6 +124,9 @@ static void disks(struct agent *a)
         }
         if (chance(10)) {
             agent_say(a, "event: a checkpoint of it is dropped\n");
+        }
+        if (a->checks_images) {
+            images(a);
         }
     }
 }
@@ -360,13 +370,6 @@ static void guests(struct agent *a)
             agent_say(a, "guest %s %s 1 0 0\n", w->uuid, w->hangs ? "silent" : "answers");
         }
     }
-}
-
-/* Nobody replaces a simulated file, so every record has the same one. */
-static void images(struct agent *a)
-{
-    agent_say(a, "record: disk,vda,1,1,/image;\nrecorded: %s\n",
-              sim.vm[a->about].q[a->host] == Q_NONE ? "stopped" : "running");
 }
 
 /* All hosts are alike. */

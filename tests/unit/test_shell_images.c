@@ -228,6 +228,64 @@ static void resetting_the_recorded_image_metadata_of_a_volume_skips_running_vms(
     kit_close(&k);
 }
 
+#define REV(rev) "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=" rev "\nend 1\n"
+
+static unsigned count_image_runs(const struct kit *k)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < k->runs; i++) {
+        count += strcmp(k->run[i].action, "images") == 0;
+    }
+    return count;
+}
+
+static void look(struct kit *k, const char *inventory)
+{
+    shell_look(k->sh);
+    kit_pass(k, 1000);
+    kit_end(k, kit_find(k, "inventory"), 0, inventory);
+}
+
+static void the_run_that_compares_a_vm_also_records_its_images(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    kit_end(&k, kit_find(&k, "start"), 0, "record: " DISK "\nrecorded: running\nstate: running\n");
+    look(&k, REV("1"));
+    assert_string_equal(param(&k, "disks", "image_check"), "running");
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\nrecord: " STOPPED "\nrecorded: running\n");
+    kit_pass(&k, 1000);
+    assert_string_equal(web(&k)->images.record, STOPPED);
+    assert_int_equal(count_image_runs(&k), 0);
+
+    look(&k, REV("2"));
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n"); /* the storage was slow */
+    kit_pass(&k, 1000);
+    assert_int_equal(count_image_runs(&k), 1);
+    kit_close(&k);
+}
+
+/* D2: the source of a long migration may crash, and the VM would then start from its old image. */
+static void a_migrating_vm_is_looked_at_only_if_its_definition_changes(void **state)
+{
+    struct state *s;
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    look(&k, NOTHING);
+    s = k.sh->replica.st;
+    state_job(s, web(&k)->job)->kind = JOB_MIGRATE;
+    shell_look_at_vm(k.sh, &(struct vm_change){.name = "web"});
+    assert_false(k.sh->inventory.again);
+    shell_look_at_vm(k.sh, &(struct vm_change){.name = "web", .definition = true});
+    assert_true(k.sh->inventory.again);
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +295,8 @@ int main(void)
         cmocka_unit_test(a_vm_start_does_not_reuse_a_backing_file_scan_older_than_its_request),
         cmocka_unit_test(vms_started_by_one_command_share_one_scan_for_qcow2_overlays),
         cmocka_unit_test(stopping_a_vm_is_aborted_if_its_open_disk_image_has_been_deleted),
+        cmocka_unit_test(the_run_that_compares_a_vm_also_records_its_images),
+        cmocka_unit_test(a_migrating_vm_is_looked_at_only_if_its_definition_changes),
         cmocka_unit_test(a_failed_rescue_of_a_deleted_image_is_repeated_after_a_pause),
         cmocka_unit_test(resetting_the_recorded_image_metadata_of_a_volume_skips_running_vms),
     };

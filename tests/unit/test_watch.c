@@ -16,11 +16,14 @@
 #include <cmocka.h>
 
 static unsigned looks;
+static struct vm_change last; /* without its name */
 
-static void on_look(void *ctx)
+static void on_look(void *ctx, const struct vm_change *change)
 {
     (void)ctx;
     looks++;
+    last = change != NULL ? *change : (struct vm_change){};
+    last.name = NULL;
 }
 
 static gboolean nothing(gpointer ctx)
@@ -97,13 +100,62 @@ static void changes_are_seen(void **state)
     assert_int_equal(rmdir(dir), 0);
 }
 
-static void rewrite_status(const char *dir, const char *state, const char *job)
+static void rewrite_domain(const char *dir, const char *state, const char *job, const char *devices)
 {
     g_autofree char *path = g_build_filename(dir, "web1.xml", NULL), *next = g_strconcat(path, ".new", NULL);
     FILE *file = fopen(next, "w");
 
-    fprintf(file, "<domstatus state='%s'>%s\n  <domain/>\n</domstatus>\n", state, job);
+    fprintf(file, "<domstatus state='%s'>%s\n  <domain id='1'>%s</domain>\n</domstatus>\n", state, job,
+            devices);
     assert_int_equal(fclose(file) + rename(next, path), 0);
+}
+
+static void rewrite_status(const char *dir, const char *state, const char *job)
+{
+    rewrite_domain(dir, state, job, "");
+}
+
+static void expect_change(bool definition, bool disks)
+{
+    looks = 0;
+    (void)wait_for(1, 5000);
+    assert_int_equal(looks, 1);
+    assert_int_equal(last.definition, definition);
+    assert_int_equal(last.disks, disks);
+}
+
+static void the_phases_of_a_migration_are_told_from_a_disk_switch(void **state)
+{
+    static const char in[] = "<job async='migration in'/>",
+                      out[] = "<job async='migration out'><disk dev='vda'/></job>";
+    static const char base[] = "<disk type='file'>base</disk>", top[] = "<disk type='file'>top</disk>";
+    char dir[] = "/tmp/test_watch.XXXXXX";
+    struct watch *w;
+
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    w = watch_new(dir, on_look, NULL);
+    (void)wait_for(looks + 1, 5000);
+    rewrite_domain(dir, "paused", in, base);
+    expect_change(false, false);
+    rewrite_domain(dir, "running", "", base);
+    expect_change(false, false);
+    rewrite_domain(dir, "running", out, base);
+    expect_change(false, false);
+    rewrite_domain(dir, "running", out, top);
+    expect_change(true, true);
+    rewrite_domain(dir, "paused", out, top);
+    expect_change(false, false);
+    remove_file(dir, "web1.xml");
+    expect_change(false, false);
+    assert_true(last.is_gone);
+    rewrite_domain(dir, "paused", "", base); /* started by hand, from the image that it has left */
+    expect_change(false, true);
+    rewrite_domain(dir, "running", "", base);
+    expect_change(false, true);
+    watch_free(w);
+    remove_file(dir, "web1.xml");
+    assert_int_equal(rmdir(dir), 0);
 }
 
 static void a_qmp_command_is_not_a_change(void **state)
@@ -170,6 +222,7 @@ int main(void)
         cmocka_unit_test(folders_below_are_seen),
         cmocka_unit_test(changes_are_seen),
         cmocka_unit_test(a_qmp_command_is_not_a_change),
+        cmocka_unit_test(the_phases_of_a_migration_are_told_from_a_disk_switch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

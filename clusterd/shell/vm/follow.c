@@ -7,6 +7,7 @@
 
 #include "common/cleanup.h"
 #include "shell/run/agent_output.h"
+#include "shell/vm/images.h"
 
 void follow_records_fini(struct follow *d)
 {
@@ -49,10 +50,16 @@ static struct run *find_running_comparison(const struct follow *d, const struct 
     return NULL;
 }
 
+bool follow_comparison_is_pending(const struct follow *d, const struct vm *vm)
+{
+    return noted_get_vm_value(&d->settled, vm->uuid) == 0 || find_running_comparison(d, vm) != NULL;
+}
+
 static void start_definition_comparison(struct follow *d, const struct vm *vm, uint64_t vm_revision)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "disks", .timeout_ms = AGENT_LOOK_MS};
     struct run *r = run_new(d->runs, RUN_FOLLOW);
+    CLEANUP(buf_fini) struct buf images = BUF_INIT;
     struct params param = {0};
 
     if (r == NULL) {
@@ -60,6 +67,7 @@ static void start_definition_comparison(struct follow *d, const struct vm *vm, u
     }
     r->rev = vm_revision;
     run_put_xml_comparison_params(r, vm, &spec, &param);
+    images_add_check_to_comparison(d->images, r, vm, &spec, &images, &param);
     run_read_only_vm_agent(d->runs, r, vm, &spec, &param);
 }
 
@@ -474,5 +482,6 @@ void follow_on_comparison_done(struct follow *d, struct run *r, const struct run
                report_migration_blocker(d, r, vm, res->output)) {
         noted_set_vm_value(&d->settled, vm->uuid, matched_definition_key(d, vm, r->rev, r->xml_hash));
     }
+    images_on_comparison_done(d->images, r, res);
     run_free(d->runs, r);
 }

@@ -16,6 +16,8 @@
 #define IMAGES_RETRY 2
 /* Likewise: a disk of another VM is an overlay of one of this VM's disks. */
 #define IMAGES_HAS_OVERLAY 4
+/* Likewise: the run that compares the VM with its definition examines its images too. */
+#define IMAGES_IN_COMPARISON 6
 
 static void images_fini(void *module)
 {
@@ -85,7 +87,26 @@ static unsigned count_running_image_agents(const struct image_watch *im, const c
     return n;
 }
 
-static void examine_vm_images(struct image_watch *im, const struct vm *vm, bool has_overlay)
+/* `list` must live until the run has been started. */
+static void put_image_check_params(struct image_watch *im, struct run *r, const struct vm *vm,
+                                   struct run_spec *spec, struct buf *list, struct params *param)
+{
+    bool has_overlay = noted_get_vm_value(&im->examined, vm->uuid) == IMAGES_HAS_OVERLAY ||
+                       vm->images.next_refusal[0] != '\0';
+
+    images_list_recorded_files(vm, list);
+    if (vm->claims != 0) {
+        /* Results of any age suffice, unless this check must predict that of the next start. */
+        other_disks_list(im->other_disks, vm, false, has_overlay ? im->local->applied : 0, r, list, param);
+    }
+    spec->images = image_list_text(list);
+    params_put(param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");
+    if (list->failed) {
+        base_fail_fatally(im->base, "out of memory");
+    }
+}
+
+static void examine_vm_images(struct image_watch *im, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS};
     struct run *r = run_new(im->runs, RUN_IMAGES);
@@ -95,18 +116,19 @@ static void examine_vm_images(struct image_watch *im, const struct vm *vm, bool 
     if (r == NULL) {
         return;
     }
-    images_list_recorded_files(vm, &list);
-    if (vm->claims != 0) {
-        /* Results of any age suffice, unless this check must predict that of the next start. */
-        other_disks_list(im->other_disks, vm, false, has_overlay ? im->local->applied : 0, r, &list, &param);
-    }
-    spec.images = image_list_text(&list);
-    params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");
-    if (list.failed) {
-        base_fail_fatally(im->base, "out of memory");
-    }
+    put_image_check_params(im, r, vm, &spec, &list, &param);
     run_read_only_vm_agent(im->runs, r, vm, &spec, &param);
     buf_fini(&list);
+}
+
+void images_add_check_to_comparison(struct image_watch *im, struct run *r, const struct vm *vm,
+                                    struct run_spec *spec, struct buf *list, struct params *param)
+{
+    if (!vm_runs_on_this_node(im, vm) || vm->job != 0 || count_running_image_agents(im, vm->name) != 0) {
+        return;
+    }
+    put_image_check_params(im, r, vm, spec, list, param);
+    noted_set_vm_value(&im->examined, vm->uuid, IMAGES_IN_COMPARISON);
 }
 
 static void start_check_of_all_images(struct image_watch *im)
@@ -136,6 +158,31 @@ static void start_check_of_all_images(struct image_watch *im)
     buf_fini(&list);
 }
 
+/* The comparison of a VM that has just come here, or has changed, examines its images. It needs libvirt,
+ * which may hang, so a VM waits for it only until the next periodic check. */
+static bool awaits_comparison(const struct image_watch *im, const struct vm *vm)
+{
+    return vm->claims != 0 && vm->changed > im->watch_index && follow_comparison_is_pending(im->follow, vm);
+}
+
+/* Queuing a migration counts as a change of the VM, but touches none of its files. */
+static bool is_only_queued_to_migrate(const struct image_watch *im, const struct vm *vm)
+{
+    const struct op *o = state_op(im->local->st, vm->op);
+
+    return o != NULL && op_row(o->kind)->moves && o->state == OPS_QUEUED && o->tries == 0 &&
+           noted_get_vm_value(&im->examined, vm->uuid) % 2 == 1;
+}
+
+static bool may_examine_now(const struct image_watch *im, const struct vm *vm)
+{
+    if (vm->job != 0 || awaits_comparison(im, vm) || is_only_queued_to_migrate(im, vm)) {
+        return false;
+    }
+    return count_running_image_agents(im, vm->name) == 0 &&
+           count_running_image_agents(im, NULL) - count_running_image_agents(im, "") < EXAMINE_AGENTS_MAX;
+}
+
 /* Starts agents for the VMs that are due. Returns true if this node is responsible for any VM. */
 static bool start_due_image_checks(struct image_watch *im)
 {
@@ -162,11 +209,10 @@ static bool start_due_image_checks(struct image_watch *im)
                  before = now != 0 ? noted_get_vm_value(&im->examined, vm->uuid) : 0;
 
         any = any || now != 0;
-        if (now != before && before != IMAGES_RETRY && vm->job == 0 &&
-            count_running_image_agents(im, vm->name) == 0 &&
-            count_running_image_agents(im, NULL) - count_running_image_agents(im, "") < EXAMINE_AGENTS_MAX) {
+        if (now != before && before != IMAGES_RETRY && before != IMAGES_IN_COMPARISON &&
+            may_examine_now(im, vm)) {
+            examine_vm_images(im, vm);
             noted_set_vm_value(&im->examined, vm->uuid, now);
-            examine_vm_images(im, vm, before == IMAGES_HAS_OVERLAY || vm->images.next_refusal[0] != '\0');
         }
     }
     return any;
@@ -187,6 +233,7 @@ static void images_check_if_due(void *module)
             im->examined.vm[i] = im->examined.vm[--im->examined.vms];
         }
     }
+    im->watch_index = round ? im->local->applied : im->watch_index;
     if (round && count_running_image_agents(im, "") == 0) {
         start_check_of_all_images(im);
     }
@@ -287,13 +334,26 @@ static bool report_image_list_from_output(struct image_watch *im, const struct r
 
 void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res)
 {
-    if (r->purpose == RUN_FOLLOW) {
-        schedule_image_check_soon(im);
-    }
     /* Ignore the image list that a failed start printed, because QEMU might not have opened those files. */
     if (r->purpose == RUN_JOB && res->started &&
         (!job_row(r->job.kind)->brings_up || (res->code == 0 && !res->timed_out))) {
         (void)report_image_list_from_output(im, r, res->output);
+    }
+}
+
+void images_on_comparison_done(struct image_watch *im, const struct run *r, const struct run_result *res)
+{
+    const struct vm *vm = state_vm(im->local->st, r->job.subject);
+
+    schedule_image_check_soon(im);
+    if (vm == NULL || noted_get_vm_value(&im->examined, vm->uuid) != IMAGES_IN_COMPARISON) {
+        return;
+    }
+    if (res->started && vm_runs_on_this_node(im, vm) && vm->changed <= r->index &&
+        report_image_list_from_output(im, r, res->output)) {
+        noted_set_vm_value(&im->examined, vm->uuid, hash_of_reasons_to_recheck_images(im, vm));
+    } else {
+        noted_remove_vm(&im->examined, vm->uuid);
     }
 }
 

@@ -61,6 +61,48 @@ void inventory_request_refresh(struct inventory *inv, bool immediately)
     inv->again = true;
 }
 
+/* Returns the live migration that takes the VM from or to this node, or NULL. */
+static const struct job *find_local_migration(const struct inventory *inv, const struct vm *vm)
+{
+    const struct job *j = vm->job != 0 ? state_job(inv->local->st, vm->job) : NULL;
+
+    return j != NULL && j->kind == JOB_MIGRATE && job_involves_this_node(inv, j) ? j : NULL;
+}
+
+void inventory_on_vm_change(struct inventory *inv, const struct vm_change *change)
+{
+    const uint32_t self = inv->base->cfg.self;
+    const struct vm *vm = local_state_is_current(inv->local) ? state_vm(inv->local->st, change->name) : NULL;
+    const struct job *j = vm != NULL ? find_local_migration(inv, vm) : NULL;
+
+    if (vm != NULL && change->is_gone && ((vm_claim_set(vm) | vm->unseen) & NODE_BIT(self)) == 0) {
+        return; /* a job has reported that */
+    }
+    /* An inventory proves nothing about a migrating VM (C1). But its source must record a changed definition
+     * now, because the migration can take half an hour. */
+    if (j != NULL && (j->to == self || !change->definition)) {
+        noted_set_vm_value(&inv->migrating, vm->uuid, j->id);
+        return;
+    }
+    inventory_request_refresh(inv, false);
+}
+
+/* Requests the inventory that inventory_on_vm_change() has postponed, unless the VM has left. */
+static void request_inventory_after_migrations(struct inventory *inv)
+{
+    for (unsigned i = inv->migrating.vms; i-- > 0;) {
+        const struct vm *vm = state_vm_by_uuid(inv->local->st, inv->migrating.vm[i].uuid);
+
+        if (vm != NULL && vm->job == inv->migrating.vm[i].value) {
+            continue;
+        }
+        if (vm != NULL && vm_claim(vm, inv->base->cfg.self) != NULL) {
+            inventory_request_refresh(inv, false);
+        }
+        inv->migrating.vm[i] = inv->migrating.vm[--inv->migrating.vms];
+    }
+}
+
 /* Requests an inventory, because a new VM cannot start until each node has reported whether it runs there
  * (C1). While many VMs are being added, the inventory waits for the last of them. */
 static void request_inventory_for_new_vm(struct inventory *inv, bool immediately)
@@ -573,6 +615,7 @@ static bool has_vm_awaiting_xml_comparison(const struct inventory *inv)
 
 void inventory_on_event_applied(struct inventory *inv, const struct event *e, const struct applied *a)
 {
+    request_inventory_after_migrations(inv);
     if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 &&
         has_vm_awaiting_xml_comparison(inv)) {
         inventory_request_refresh(inv, true);
@@ -583,4 +626,10 @@ void inventory_on_event_applied(struct inventory *inv, const struct event *e, co
     if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_QUORUM_FORCED) && a->rc == 0) {
         request_inventory_for_new_vm(inv, true);
     }
+}
+
+void inventory_records_fini(struct inventory *inv)
+{
+    stalls_fini(&inv->stalls);
+    noted_fini(&inv->migrating);
 }

@@ -22,6 +22,7 @@ struct inventory {
     struct writes *writes;
     struct outage *outage;
     struct stalls stalls;
+    struct noted migrating;     /* the job of each VM that libvirt has changed during its live migration */
     bool again;                 /* another inventory is requested */
     bool deferred;              /* an inventory is requested, but waits while many VMs are being added */
     bool failed;                /* the last inventory failed, as when libvirt does not respond */
@@ -40,6 +41,8 @@ uint64_t inventory_next_wakeup_ms(const struct inventory *inv);
 void inventory_start(struct inventory *inv);
 /* Requests an inventory before the regular interval: immediately if `immediately`, otherwise soon. */
 void inventory_request_refresh(struct inventory *inv, bool immediately);
+/* Requests an inventory soon, or after the VM's live migration. */
+void inventory_on_vm_change(struct inventory *inv, const struct vm_change *change);
 /* Returns true if this node has not yet reported whether it runs some newly added VM (C1). */
 bool inventory_has_unseen_vms(const struct inventory *inv);
 /* Parses the agent's output into *list. Returns 0 or an error code. The caller frees *list with
@@ -50,5 +53,6 @@ void inventory_report_to_cluster(struct inventory *inv, const struct listing *li
 /* Handles the result of taking a VM over from libvirt. */
 void inventory_on_vm_adoption_done(struct inventory *inv, struct run *r, const struct run_result *res);
 void inventory_on_event_applied(struct inventory *inv, const struct event *e, const struct applied *a);
+void inventory_records_fini(struct inventory *inv);
 
 #endif
