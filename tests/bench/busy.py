@@ -1,11 +1,13 @@
 """Compares live migrations of VMs that write to memory with `virsh migrate` using the same flags, and drains with a
 script that runs as many migrations in parallel. The two variants alternate within one run."""
 
+import collections
+import re
 import threading
 import time
 
 import released
-from figures import compare
+from figures import compare, row
 from storage import alternate, timed, turns
 from transports import shape
 from vms import Cluster, wait_until
@@ -14,6 +16,8 @@ FLAGS = ("--live", "--p2p", "--tls", "--abort-on-error", "--unsafe")
 RATES_MIB_S = (0, 5, 20, 40)
 LINE, BURST = "1gbit", "2m"
 LANES = 2  # as migrations_per_node is by default
+AFTERMATH_S = 3  # the checks of the last VMs belong to the drain
+AGENT_RUN = re.compile(r"running agent VirtualMachine, action (\S+)")
 SETTLE_S = 15  # restarted daemons test the locks and check all VMs, which is no part of the next drain
 
 
@@ -69,17 +73,33 @@ def daemons(t, verb):
         host.service("clusterd", verb)
 
 
+def agent_runs(t):
+    """Counts the VM agent's runs on all hosts by action."""
+    logs = ((host.dir / "log/clusterd.log").read_text(encoding="utf-8", errors="replace") for host in t.lab.hosts)
+    return collections.Counter(action for log in logs for action in AGENT_RUN.findall(log))
+
+
+def log_agent_runs(t):
+    for host in t.lab.hosts:
+        with host.file("/etc/clusterd/clusterd.conf").open("a", encoding="utf-8") as conf:
+            conf.write("log_level = debug\n")
+        host.service("clusterd", "restart")
+        t.wait_nodes("online")
+
+
 def drain(pairs, vms, commit):
     """The same VMs leave by a drain, and by the script while all clusterd are stopped, in turns.
 
     corosync has the settings of `cluster setup`: with the lab's short timers, it takes an eighth of two cores."""
     with released.cluster(commit, from_setup=1) as t:
+        log_agent_runs(t)
         ready(t)
         t.ctl("node", "drain", "node3")
         guests = [t.add(f"vm{n}", node="node1", memory=96, pace=40) for n in range(vms)]
         for guest in guests:
             guest.wait_boots(1, 300)
         ways = turns(("node1", "node2"), ("node2", "node1"))
+        runs = []
 
         def arrive(to):
             wait_until("all are known there", lambda: all(
@@ -87,8 +107,11 @@ def drain(pairs, vms, commit):
 
         def ours():
             source, to = ways()
+            before = agent_runs(t)
             took = timed(lambda: t.ctl("node", "drain", source, deadline_s=600))
             arrive(to)
+            time.sleep(AFTERMATH_S)
+            runs.append(agent_runs(t) - before)
             t.ctl("node", "resume", source, "--failback", "no")
             return took
 
@@ -103,3 +126,7 @@ def drain(pairs, vms, commit):
             return took
         compare(f"{vms} VMs leave a node", *alternate(pairs, ours, bare, lambda way: way()), "<= 1.05 x",
                 f"a script, {LANES} at once")
+        if not commit:  # 1.2.0 does not log them
+            typical = sorted(runs, key=collections.Counter.total)[len(runs) // 2]
+            row("runs of the VM agent in one drain", str(typical.total()), f"<= {5 * vms}",
+                ", ".join(f"{action} {count}" for action, count in typical.most_common()))
