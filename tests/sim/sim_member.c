@@ -336,6 +336,19 @@ static bool has_copy_of_witness(const struct state *st, uint32_t node)
     return v != NULL && (v->id.different & NODE_BIT(node)) != 0;
 }
 
+/* A9: corosync expects the vote of a removed node until that has left the ring, and the list was reloaded. */
+static bool corosync_counts_removed_node(const struct shell *sh)
+{
+    node_set listed = sim.hosts[sh->base.cfg.self - 1].nodelist.known & ~sh->replica.st->lingering;
+
+    for (; listed != 0; listed &= listed - 1) {
+        if (state_node(sh->replica.st, node_set_first(listed)) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * The faults have ended, and all who were added have their votes: as many as the others can do without break
  * for good, beside a node that was added and never came.
@@ -347,7 +360,7 @@ static void lose_voters(void)
     node_set lost = 0;
     char why[128];
 
-    if (sh == NULL || !lun_settled(why, sizeof why)) {
+    if (sh == NULL || !lun_settled(why, sizeof why) || corosync_counts_removed_node(sh)) {
         return;
     }
     for (unsigned i = 0; i < sh->replica.st->ops; i++) {
