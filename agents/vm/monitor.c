@@ -187,25 +187,33 @@ static int ask_all(void)
     return rc;
 }
 
-/* Changes when the directory's entries do; 0: it does not exist. */
-static uint64_t revision_of_directory(const char *dir, const char *name)
+/* Changes when the file or the directory's entries do; 0: it does not exist. */
+static uint64_t revision_of_file(const char *dir, const char *name, const char *ext)
 {
     char path[PATH_MAX];
     struct stat st;
 
-    if (snprintf(path, sizeof path, "%s/%s", dir, name) >= PATH_MAX || stat(path, &st) < 0) {
+    if (snprintf(path, sizeof path, "%s/%s%s", dir, name, ext) >= PATH_MAX || stat(path, &st) < 0) {
         return 0;
     }
     return (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec + st.st_ino + 1;
 }
 
-/* Where libvirt keeps no status file (another version of it), each VM is worth a look once a minute. */
 static uint64_t revision_of_definition(const char *name)
 {
-    CLEANUP(buf_fini) struct buf status = BUF_INIT;
-    uint64_t rev = libvirt_status_hash_definition(virt_read_status_file(name, &status));
+    CLEANUP(buf_fini) struct buf buffer = BUF_INIT;
+    const char *status = virt_read_status_file(name, &buffer);
+    uint64_t rev = libvirt_status_hash_definition(status);
 
-    return rev != 0 ? rev : (uint64_t)monotonic_ms() / 60000 + 1;
+    if (rev == 0) { /* where libvirt keeps no status file, each VM is worth a look once a minute */
+        return (uint64_t)monotonic_ms() / 60000 + 1;
+    }
+    /* A command that libvirt only passes on to QEMU can plug a device. It leaves no trace in the file but its
+     * modification time. A migration, which excludes such commands, rewrites the file in each phase. */
+    if (strstr(status, "'custom-monitor'") != NULL && strstr(status, " async='migration out'") == NULL) {
+        rev += revision_of_file(ocf_get("libvirt_run_dir"), name, ".xml");
+    }
+    return rev;
 }
 
 static void take_revisions(struct inventory *inv)
@@ -214,8 +222,8 @@ static void take_revisions(struct inventory *inv)
         struct inventory_vm *v = &inv->vms[i];
 
         if (v->seen.said != VIRT_ABSENT) {
-            v->rev = revision_of_definition(v->name) + 3 * revision_of_directory(SNAPSHOTS, v->name) +
-                     5 * revision_of_directory(CHECKPOINTS, v->name);
+            v->rev = revision_of_definition(v->name) + 3 * revision_of_file(SNAPSHOTS, v->name, "") +
+                     5 * revision_of_file(CHECKPOINTS, v->name, "");
         }
     }
 }
