@@ -1,42 +1,29 @@
 /* guest_luns_devices.c - how this host's block devices are stacked. No device is opened, so none can hang. */
 #include <mntent.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
-#include <unistd.h>
+#include <string.h>
 
-#include "base/files.h"
 #include "host/guest_luns.h"
+#include "volume/block_sysfs.h"
 #include "volume/disk_id.h"
 
-#define SYS_BLOCK       "/sys/class/block"
 #define GROUP_UUID_SIZE 32 /* a logical volume's dm_uuid is "LVM-", its group's UUID, and its own */
 
-static char *read_attribute(const char *device, const char *attribute)
-{
-    g_autofree char *path = g_build_filename(SYS_BLOCK, device, attribute, NULL);
-    char text[256];
-
-    return g_strdup(read_first_line_of_file(path, text, sizeof text) ? text : "");
-}
-
-static struct block_device *read_device(const char *name)
+static struct block_device *read_device(const char *dir)
 {
     struct block_device *d = g_new0(struct block_device, 1);
-    g_autofree char *number = read_attribute(name, "dev"), *partition = read_attribute(name, "partition");
-    unsigned major_number, minor_number;
-    char id[DISK_ID_SIZE];
+    char text[BLOCK_ATTRIBUTE_SIZE], id[DISK_ID_SIZE];
+    dev_t number;
 
-    d->name = g_strdup(name);
-    d->dm_name = read_attribute(name, "dm/name");
-    d->dm_uuid = read_attribute(name, "dm/uuid");
-    d->is_partition = partition[0] != '\0' || g_str_has_prefix(d->dm_uuid, "part");
+    d->name = g_strdup(block_sysfs_name(dir));
+    d->dm_name = g_strdup(block_sysfs_read(dir, "dm/name", text));
+    d->dm_uuid = g_strdup(block_sysfs_read(dir, "dm/uuid", text));
+    d->is_partition =
+        *block_sysfs_read(dir, "partition", text) != '\0' || g_str_has_prefix(d->dm_uuid, "part");
     d->above = g_ptr_array_new();
     d->below = g_ptr_array_new();
-    if (sscanf(number, "%u:%u", &major_number, &minor_number) == 2 &&
-        disk_id_of_block_device("/sys", makedev(major_number, minor_number), id)) {
-        d->number = makedev(major_number, minor_number);
+    if (block_sysfs_read_number(dir, &number) && disk_id_of_block_device("/sys", number, id)) {
+        d->number = number;
         id[strcspn(id, " ")] = '\0'; /* " part N" */
         d->wwid = guest_lun_is_wwid(id) ? g_strdup(id) : NULL;
     }
@@ -56,11 +43,9 @@ static void free_device(void *data)
     g_free(d);
 }
 
-static struct block_device *find_by_sysfs_path(const struct block_devices *all, const char *path)
+static struct block_device *find_by_sysfs_dir(const struct block_devices *all, const char *dir)
 {
-    g_autofree char *real = realpath(path, NULL);
-
-    return real != NULL ? g_hash_table_lookup(all->by_name, strrchr(real, '/') + 1) : NULL;
+    return dir != NULL ? g_hash_table_lookup(all->by_name, block_sysfs_name(dir)) : NULL;
 }
 
 static void stack(struct block_device *upper, struct block_device *lower)
@@ -71,19 +56,16 @@ static void stack(struct block_device *upper, struct block_device *lower)
     }
 }
 
-static void connect_device(struct block_devices *all, struct block_device *d)
+static void connect_device(struct block_devices *all, const char *dir)
 {
-    g_autofree char *slaves = g_build_filename(SYS_BLOCK, d->name, "slaves", NULL);
-    g_autofree char *parent = g_build_filename(SYS_BLOCK, d->name, "..", NULL);
-    g_autoptr(GDir) dir = g_dir_open(slaves, 0, NULL);
-    const char *name;
+    struct block_device *d = find_by_sysfs_dir(all, dir);
+    g_autoptr(GPtrArray) slaves = block_sysfs_list(dir, "slaves");
+    g_autofree char *disk = block_sysfs_disk_of_partition(dir);
 
-    while (dir != NULL && (name = g_dir_read_name(dir)) != NULL) {
-        stack(d, g_hash_table_lookup(all->by_name, name));
+    for (unsigned i = 0; i < slaves->len; i++) {
+        stack(d, find_by_sysfs_dir(all, slaves->pdata[i]));
     }
-    if (d->is_partition) {
-        stack(d, find_by_sysfs_path(all, parent));
-    }
+    stack(d, find_by_sysfs_dir(all, disk));
     if (d->wwid == NULL) {
         return;
     }
@@ -95,14 +77,9 @@ static void connect_device(struct block_devices *all, struct block_device *d)
 
 const struct block_device *block_devices_find(const struct block_devices *all, const char *path)
 {
-    char sysfs[64];
-    struct stat st;
+    g_autofree char *dir = g_str_has_prefix(path, "/dev/") ? block_sysfs_dir_of_node(path) : NULL;
 
-    if (!g_str_has_prefix(path, "/dev/") || stat(path, &st) < 0 || !S_ISBLK(st.st_mode)) {
-        return NULL;
-    }
-    (void)snprintf(sysfs, sizeof sysfs, "/sys/dev/block/%u:%u", major(st.st_rdev), minor(st.st_rdev));
-    return find_by_sysfs_path(all, sysfs);
+    return find_by_sysfs_dir(all, dir);
 }
 
 /* ---- what the host uses itself ---- */
@@ -152,21 +129,18 @@ static void mark_sources_used(struct block_devices *all, const char *table)
 
 void block_devices_read(struct block_devices *all)
 {
-    g_autoptr(GDir) dir = g_dir_open(SYS_BLOCK, 0, NULL);
-    g_autoptr(GPtrArray) list = g_ptr_array_new();
-    const char *name;
+    g_autoptr(GPtrArray) dirs = block_sysfs_list("/sys", "class/block");
 
     all->by_name = g_hash_table_new_full(g_str_hash, g_str_equal, NULL, free_device);
     all->by_wwid = g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify)g_ptr_array_unref);
     all->used = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
-    while (dir != NULL && (name = g_dir_read_name(dir)) != NULL) {
-        struct block_device *d = read_device(name);
+    for (unsigned i = 0; i < dirs->len; i++) {
+        struct block_device *d = read_device(dirs->pdata[i]);
 
-        g_hash_table_insert(all->by_name, d->name, d);
-        g_ptr_array_add(list, d);
+        g_hash_table_replace(all->by_name, d->name, d);
     }
-    for (unsigned i = 0; i < list->len; i++) {
-        connect_device(all, list->pdata[i]);
+    for (unsigned i = 0; i < dirs->len; i++) {
+        connect_device(all, dirs->pdata[i]);
     }
     mark_sources_used(all, "/proc/self/mounts");
     mark_sources_used(all, "/proc/swaps");

@@ -4,18 +4,15 @@
 #include <glib.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 
 #include "common/cleanup.h"
 #include "common/file_io.h"
 #include "common/hash.h"
 #include "host/scsi_keys.h"
+#include "volume/block_sysfs.h"
 
 #define REQUEST_MAX 8192
-#define DEPTH_MAX   8
 
 struct survey {
     uint64_t key;
@@ -33,87 +30,47 @@ typedef void visit_fn(struct survey *s, int fd, const char *sysfs_dir);
 
 /* ---- finding the paths ---- */
 
-static bool attribute_begins_with(const char *sysfs_dir, const char *attribute, const char *prefix)
-{
-    g_autofree char *path = g_build_filename(sysfs_dir, attribute, NULL);
-    g_autofree char *content = NULL;
-
-    return g_file_get_contents(path, &content, NULL, NULL) && g_str_has_prefix(content, prefix);
-}
-
-static bool is_multipath_map(const char *sysfs_dir)
-{
-    return attribute_begins_with(sysfs_dir, "dm/uuid", "mpath-");
-}
-
-/* Returns the sysfs directories of a block device's "slaves" or "holders". */
-static GPtrArray *list_related(const char *sysfs_dir, const char *relation)
-{
-    GPtrArray *found = g_ptr_array_new_with_free_func(free);
-    g_autofree char *directory = g_build_filename(sysfs_dir, relation, NULL);
-    g_autoptr(GDir) dir = g_dir_open(directory, 0, NULL);
-    const char *name;
-
-    while (dir != NULL && (name = g_dir_read_name(dir)) != NULL) {
-        g_autofree char *link = g_build_filename(directory, name, NULL);
-        char *target = realpath(link, NULL);
-
-        if (target != NULL) {
-            g_ptr_array_add(found, target);
-        }
-    }
-    return found;
-}
+struct walk {
+    struct survey *survey;
+    visit_fn *visit;
+};
 
 /* A command would wait while the path is blocked. A descriptor for writing would trigger udev. */
-static void visit_if_running(struct survey *s, const char *sysfs_dir, visit_fn *visit)
+static int open_if_running(const char *sysfs_dir)
 {
-    g_autofree char *node = g_strconcat("/dev", strrchr(sysfs_dir, '/'), NULL);
-    AUTO_CLOSE int fd = attribute_begins_with(sysfs_dir, "device/state", "running")
-                            ? open(node, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
-                            : -1;
+    g_autofree char *node = g_build_filename("/dev", block_sysfs_name(sysfs_dir), NULL);
+    char state[BLOCK_ATTRIBUTE_SIZE];
 
+    if (strcmp(block_sysfs_read(sysfs_dir, "device/state", state), "running") != 0) {
+        return -1;
+    }
+    return open(node, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+}
+
+static bool visit_device(void *ctx, const char *sysfs_dir, bool has_slaves)
+{
+    const struct walk *w = ctx;
+    AUTO_CLOSE int fd = has_slaves ? -1 : open_if_running(sysfs_dir);
+
+    w->survey->multipath |= block_sysfs_is_multipath_map(sysfs_dir);
     if (fd >= 0) {
-        visit(s, fd, sysfs_dir);
+        w->visit(w->survey, fd, sysfs_dir);
     }
-}
-
-static void visit_paths_below(struct survey *s, const char *sysfs_dir, unsigned depth, visit_fn *visit)
-{
-    g_autoptr(GPtrArray) slaves = list_related(sysfs_dir, "slaves");
-
-    s->multipath = s->multipath || is_multipath_map(sysfs_dir);
-    for (unsigned i = 0; i < slaves->len && depth < DEPTH_MAX; i++) {
-        visit_paths_below(s, slaves->pdata[i], depth + 1, visit);
-    }
-    if (slaves->len == 0) {
-        visit_if_running(s, sysfs_dir, visit);
-    }
-}
-
-static char *find_sysfs_dir(const char *disk)
-{
-    char link[64];
-    struct stat st;
-
-    if (stat(disk, &st) != 0 || !S_ISBLK(st.st_mode)) {
-        return NULL;
-    }
-    (void)snprintf(link, sizeof link, "/sys/dev/block/%u:%u", major(st.st_rdev), minor(st.st_rdev));
-    return realpath(link, NULL);
+    return true;
 }
 
 /* The disk's name can lead to one path of a multipath device, whose other paths are then visited too. */
 static void visit_paths(struct survey *s, const char *disk, visit_fn *visit)
 {
-    AUTO_FREE char *sysfs_dir = find_sysfs_dir(disk);
-    g_autoptr(GPtrArray) holders = sysfs_dir != NULL ? list_related(sysfs_dir, "holders") : NULL;
+    g_autofree char *sysfs_dir = block_sysfs_dir_of_node(disk);
 
-    if (holders != NULL) {
-        bool is_path = holders->len > 0 && is_multipath_map(holders->pdata[0]);
-
-        visit_paths_below(s, is_path ? holders->pdata[0] : sysfs_dir, 0, visit);
+    if (sysfs_dir == NULL) {
+        return;
     }
+    g_autoptr(GPtrArray) holders = block_sysfs_list(sysfs_dir, "holders");
+    bool is_path = holders->len > 0 && block_sysfs_is_multipath_map(holders->pdata[0]);
+
+    block_sysfs_walk(is_path ? holders->pdata[0] : sysfs_dir, visit_device, &(struct walk){s, visit});
 }
 
 /* ---- one path ---- */
@@ -135,7 +92,7 @@ static void record_fault(struct survey *s, const char *sysfs_dir, const char *wh
     s->has_fault = true;
     if (s->unregistered++ == 0) {
         (void)snprintf(s->first_fault, sizeof s->first_fault, "path %.32s to '%.100s' %s%s",
-                       strrchr(sysfs_dir, '/') + 1, s->disk, what, detail);
+                       block_sysfs_name(sysfs_dir), s->disk, what, detail);
     }
 }
 

@@ -1,5 +1,6 @@
 libagents_a_SOURCES += \
 	agents/volume/block_paths.c agents/volume/block_paths.h \
+	agents/volume/block_sysfs.c agents/volume/block_sysfs.h \
 	agents/volume/ceph_blocklist.c agents/volume/ceph_blocklist.h \
 	agents/volume/ceph_tool.c agents/volume/ceph_tool.h \
 	agents/volume/disk_id.c agents/volume/disk_id.h \

@@ -1,89 +1,58 @@
 #include "volume/block_paths.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <glib.h>
-#include <limits.h>
 #include <linux/dm-ioctl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/sysmacros.h>
 
-#include "base/files.h"
 #include "common/cleanup.h"
+#include "volume/block_sysfs.h"
 
-#define DEPTH_MAX   8
 #define STATUS_SIZE 16384 /* enough for hundreds of paths */
-
-static void read_attribute(const char *sysfs_root, dev_t dev, const char *name, char *out, size_t size)
-{
-    char directory[PATH_MAX];
-
-    (void)snprintf(directory, sizeof directory, "%s/dev/block/%u:%u", sysfs_root, major(dev), minor(dev));
-    (void)read_start_of_file(directory, name, out, size);
-    out[strcspn(out, "\n")] = '\0';
-}
-
-/* `name` is a device's entry in the sysfs directory. */
-static bool read_device_number(const char *directory, const char *name, dev_t *dev)
-{
-    g_autofree char *path = g_build_filename(directory, name, NULL);
-    unsigned high, low;
-    char number[32];
-
-    if (name[0] == '.' || read_start_of_file(path, "dev", number, sizeof number) == 0 ||
-        sscanf(number, "%u:%u", &high, &low) != 2) {
-        return false;
-    }
-    *dev = makedev(high, low);
-    return true;
-}
 
 /* ---- the LUNs below a device ---- */
 
 struct walk {
-    const char *sysfs_root;
+    const char *dir, *path; /* of the device at the top */
+    dev_t dev;
     void (*visit)(void *ctx, const char *path, dev_t dev);
     void *ctx;
 };
 
 /* RAID, DRBD and multipath survive the loss of a device below them, so each counts as one LUN. */
-static bool needs_all_its_slaves(const char *sysfs_root, dev_t dev)
+static bool needs_all_its_slaves(const char *dir)
 {
-    char uuid[DM_UUID_LEN];
+    char uuid[BLOCK_ATTRIBUTE_SIZE];
 
-    read_attribute(sysfs_root, dev, "dm/uuid", uuid, sizeof uuid);
+    (void)block_sysfs_read(dir, "dm/uuid", uuid);
     return g_str_has_prefix(uuid, "LVM-") || g_str_has_prefix(uuid, "part");
 }
 
-static void walk_luns(const struct walk *w, const char *path, dev_t dev, unsigned depth)
+static bool visit_if_lun(void *ctx, const char *dir, bool has_slaves)
 {
-    g_autofree char *slaves =
-        g_strdup_printf("%s/dev/block/%u:%u/slaves", w->sysfs_root, major(dev), minor(dev));
-    AUTO_CLOSEDIR DIR *d =
-        depth < DEPTH_MAX && needs_all_its_slaves(w->sysfs_root, dev) ? opendir(slaves) : NULL;
-    const struct dirent *entry;
-    bool has_slaves = false;
+    const struct walk *w = ctx;
+    dev_t dev;
 
-    while (d != NULL && (entry = readdir(d)) != NULL) {
-        g_autofree char *node = g_build_filename("/dev", entry->d_name, NULL);
-        dev_t slave;
+    if (has_slaves && needs_all_its_slaves(dir)) {
+        return true;
+    }
+    if (strcmp(dir, w->dir) == 0) {
+        w->visit(w->ctx, w->path, w->dev);
+    } else if (block_sysfs_read_number(dir, &dev)) {
+        g_autofree char *node = g_build_filename("/dev", block_sysfs_name(dir), NULL);
 
-        if (read_device_number(slaves, entry->d_name, &slave)) {
-            has_slaves = true;
-            walk_luns(w, node, slave, depth + 1);
-        }
+        w->visit(w->ctx, node, dev);
     }
-    if (!has_slaves) {
-        w->visit(w->ctx, path, dev);
-    }
+    return false;
 }
 
 void block_for_each_lun(const char *sysfs_root, const char *path, dev_t dev,
                         void (*visit)(void *ctx, const char *path, dev_t dev), void *ctx)
 {
-    walk_luns(&(struct walk){sysfs_root, visit, ctx}, path, dev, 0);
+    g_autofree char *dir = block_sysfs_dir(sysfs_root, dev);
+
+    block_sysfs_walk(dir, visit_if_lun, &(struct walk){dir, path, dev, visit, ctx});
 }
 
 /* ---- paths ---- */
@@ -126,17 +95,16 @@ static bool map_has_no_active_path(dev_t dev)
 
 const char *block_why_lun_has_no_path(const char *sysfs_root, dev_t dev)
 {
-    char text[DM_UUID_LEN];
+    g_autofree char *dir = block_sysfs_dir(sysfs_root, dev);
+    char state[BLOCK_ATTRIBUTE_SIZE];
 
-    read_attribute(sysfs_root, dev, "dm/uuid", text, sizeof text);
-    if (g_str_has_prefix(text, "mpath-")) {
+    if (block_sysfs_is_multipath_map(dir)) {
         return map_has_no_active_path(dev) ? "its multipath map has no active path" : NULL;
     }
-    read_attribute(sysfs_root, dev, "device/state", text, sizeof text);
-    if (strcmp(text, "blocked") == 0) {
+    if (strcmp(block_sysfs_read(dir, "device/state", state), "blocked") == 0) {
         return "its SCSI device is blocked";
     }
-    return g_str_has_suffix(text, "offline") ? "its SCSI device is offline" : NULL;
+    return g_str_has_suffix(state, "offline") ? "its SCSI device is offline" : NULL;
 }
 
 struct search {
@@ -164,15 +132,15 @@ const char *block_why_no_path(const char *sysfs_root, dev_t dev)
 void block_for_each_map_without_path(const char *sysfs_root, void (*visit)(void *ctx, const char *name),
                                      void *ctx)
 {
-    g_autofree char *directory = g_build_filename(sysfs_root, "block", NULL);
-    AUTO_CLOSEDIR DIR *d = opendir(directory);
-    const struct dirent *entry;
-    dev_t dev;
+    g_autoptr(GPtrArray) dirs = block_sysfs_list(sysfs_root, "block");
 
-    while (d != NULL && (entry = readdir(d)) != NULL) {
-        if (g_str_has_prefix(entry->d_name, "dm-") && read_device_number(directory, entry->d_name, &dev) &&
+    for (unsigned i = 0; i < dirs->len; i++) {
+        const char *name = block_sysfs_name(dirs->pdata[i]);
+        dev_t dev;
+
+        if (g_str_has_prefix(name, "dm-") && block_sysfs_read_number(dirs->pdata[i], &dev) &&
             block_why_no_path(sysfs_root, dev) != NULL) {
-            visit(ctx, entry->d_name);
+            visit(ctx, name);
         }
     }
 }

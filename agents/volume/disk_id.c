@@ -1,33 +1,22 @@
 #include "volume/disk_id.h"
 
-#include <dirent.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sysmacros.h>
 
-#include "base/files.h"
-#include "common/cleanup.h"
+#include "volume/block_sysfs.h"
 
 /* ---- the LUNs below a block device ---- */
 
-#define LUNS_MAX  32
-#define LUN_SIZE  64 /* fits a 128-bit name and its type prefix */
-#define DEPTH_MAX 8  /* nesting limit: partition on LVM on RAID on multipath */
+#define LUNS_MAX 32
+#define LUN_SIZE 64 /* fits a 128-bit name and its type prefix */
 
 struct luns {
     char name[LUNS_MAX][LUN_SIZE];
     unsigned n;
-    bool any; /* accept every type of WWN; if false, only NAA, the type that fence devices use */
+    bool any;           /* accept every type of WWN; if false, only NAA, the type that fence devices use */
+    bool is_incomplete; /* a disk has no WWN, or the list is full */
 };
-
-/* Reads the first line of a sysfs file. The result is "" if the file cannot be read. */
-static void read_first_sysfs_line(const char *dir, const char *name, char out[256])
-{
-    (void)read_start_of_file(dir, name, out, 256);
-    out[strcspn(out, "\n")] = '\0';
-}
 
 /* Only these types of ID are globally unique. An ID that a vendor made up is not. */
 static bool is_globally_unique_id(const char *text)
@@ -40,11 +29,10 @@ static bool is_globally_unique_id(const char *text)
  * and strips "naa.". */
 static bool read_wwn(const char *sysfs_dir, bool accept_any_type, char name[LUN_SIZE])
 {
-    char text[256];
+    char text[BLOCK_ATTRIBUTE_SIZE];
 
-    read_first_sysfs_line(sysfs_dir, "device/wwid", text);
-    if (text[0] == '\0') {
-        read_first_sysfs_line(sysfs_dir, "wwid", text);
+    if (*block_sysfs_read(sysfs_dir, "device/wwid", text) == '\0') {
+        (void)block_sysfs_read(sysfs_dir, "wwid", text);
     }
     if (accept_any_type) {
         return is_globally_unique_id(text) && snprintf(name, LUN_SIZE, "%s", text) < LUN_SIZE;
@@ -73,51 +61,22 @@ static bool add_lun(struct luns *l, const char *name)
     return true;
 }
 
-static bool collect_luns(const char *sysfs_dir, unsigned depth, struct luns *l);
-
-/* Collects the LUNs under a device-mapper or RAID device. Returns false if one of them has no WWN. */
-static bool collect_luns_of_slave_devices(const char *sysfs_dir, unsigned depth, struct luns *l,
-                                          bool *has_slaves)
+static bool collect_lun(void *ctx, const char *sysfs_dir, bool has_slaves)
 {
-    char path[PATH_MAX + 300];
-    struct dirent *e;
-    bool good = true;
-    AUTO_CLOSEDIR DIR *d = NULL;
+    struct luns *l = ctx;
+    char name[LUN_SIZE];
 
-    (void)snprintf(path, sizeof path, "%s/slaves", sysfs_dir);
-    d = opendir(path);
-    while (d != NULL && good && (e = readdir(d)) != NULL) {
-        char real[PATH_MAX];
-
-        if (e->d_name[0] != '.') {
-            *has_slaves = true;
-            (void)snprintf(path, sizeof path, "%s/slaves/%s", sysfs_dir, e->d_name);
-            good = realpath(path, real) != NULL && collect_luns(real, depth + 1, l);
-        }
-    }
-    return good;
-}
-
-static bool collect_luns(const char *sysfs_dir, unsigned depth, struct luns *l)
-{
-    char path[PATH_MAX + 16], whole[PATH_MAX], name[LUN_SIZE];
-    bool any = false;
-    FILE *f;
-
-    if (depth > DEPTH_MAX || !collect_luns_of_slave_devices(sysfs_dir, depth, l, &any)) {
-        return false;
-    }
-    if (any) {
+    if (has_slaves) {
         return true;
     }
-    (void)snprintf(path, sizeof path, "%s/partition", sysfs_dir);
-    f = fopen(path, "re");
-    if (f != NULL) { /* a partition: the parent directory is its disk */
-        (void)fclose(f);
-        (void)snprintf(path, sizeof path, "%s/..", sysfs_dir);
-        return realpath(path, whole) != NULL && collect_luns(whole, depth + 1, l);
+    g_autofree char *disk = block_sysfs_disk_of_partition(sysfs_dir);
+
+    if (disk != NULL) {
+        block_sysfs_walk(disk, collect_lun, l);
+    } else if (!read_wwn(sysfs_dir, l->any, name) || !add_lun(l, name)) {
+        l->is_incomplete = true;
     }
-    return read_wwn(sysfs_dir, l->any, name) && add_lun(l, name);
+    return false;
 }
 
 static int compare_names(const void *a, const void *b)
@@ -129,15 +88,16 @@ static int compare_names(const void *a, const void *b)
 static bool format_lun_names(const char *sysfs_root, const dev_t *dev, size_t n, struct luns *l, char *out,
                              size_t size)
 {
-    char path[PATH_MAX], real[PATH_MAX];
     size_t len = 0;
 
     out[0] = '\0';
     for (size_t i = 0; i < n; i++) {
-        (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sysfs_root, major(dev[i]), minor(dev[i]));
-        if (realpath(path, real) == NULL || !collect_luns(real, 0, l)) {
-            return false;
-        }
+        g_autofree char *dir = block_sysfs_dir(sysfs_root, dev[i]);
+
+        block_sysfs_walk(dir, collect_lun, l);
+    }
+    if (l->is_incomplete) {
+        return false;
     }
     qsort(l->name, l->n, sizeof l->name[0], compare_names);
     for (unsigned i = 0; i < l->n; i++) {
@@ -173,31 +133,17 @@ static bool list_luns_of_any_id_type(const char *sysfs_root, dev_t dev, char *ou
 
 /* ---- disk identity ---- */
 
-/* Whether the device is built from other block devices, as RAID, LVM and multipath devices are. */
-static bool has_slave_devices(const char *sysfs_dir)
-{
-    char path[PATH_MAX + 32];
-    struct dirent *e = NULL;
-    AUTO_CLOSEDIR DIR *d = NULL;
-
-    (void)snprintf(path, sizeof path, "%s/slaves", sysfs_dir);
-    d = opendir(path);
-    while (d != NULL && (e = readdir(d)) != NULL && e->d_name[0] == '.') {
-    }
-    return e != NULL;
-}
-
 bool disk_id_of_block_device(const char *sysfs_root, dev_t dev, char out[DISK_ID_SIZE])
 {
-    char path[PATH_MAX], part[256], uuid[256], names[DISK_ID_SIZE - 64];
+    g_autofree char *dir = block_sysfs_dir(sysfs_root, dev);
+    g_autoptr(GPtrArray) slaves = block_sysfs_list(dir, "slaves");
+    char part[BLOCK_ATTRIBUTE_SIZE], uuid[BLOCK_ATTRIBUTE_SIZE], names[DISK_ID_SIZE - 64];
     bool multipath;
 
-    (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sysfs_root, major(dev), minor(dev));
-    read_first_sysfs_line(path, "partition", part);
-    read_first_sysfs_line(path, "dm/uuid", uuid);
+    (void)block_sysfs_read(dir, "partition", part);
+    (void)block_sysfs_read(dir, "dm/uuid", uuid);
     multipath = strncmp(uuid, "mpath-", 6) == 0 || sscanf(uuid, "part%31[0-9]-mpath-", part) == 1;
-    if ((!multipath && has_slave_devices(path)) ||
-        !list_luns_of_any_id_type(sysfs_root, dev, names, sizeof names)) {
+    if ((!multipath && slaves->len > 0) || !list_luns_of_any_id_type(sysfs_root, dev, names, sizeof names)) {
         return false; /* no WWN, or another host might assemble the device differently */
     }
     (void)snprintf(out, DISK_ID_SIZE, "%s%s%.31s", names, part[0] != '\0' ? " part " : "", part);

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <glib.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
+#include "agents/volume/block_paths.h"
 #include "agents/volume/disk_id.h"
 #include "agents/volume/drbd.h"
 #include "agents/volume/lvm.h"
@@ -77,6 +79,38 @@ static void a_block_device_is_identified_by_its_wwid(void **unused)
     assert_false(disk_id_of_block_device(sys, makedev(9, 0), id));   /* a mirror that this host has made */
     assert_false(disk_id_of_block_device(sys, makedev(253, 2), id)); /* LVM's: lvm_disk_id() */
     assert_false(disk_id_of_block_device(sys, makedev(7, 9), id));
+}
+
+static void append_lun(void *ctx, const char *path, dev_t dev)
+{
+    g_string_append_printf(ctx, "%s %u:%u;", path, major(dev), minor(dev));
+}
+
+static void assert_luns(dev_t dev, const char *expected)
+{
+    g_autoptr(GString) luns = g_string_new("");
+
+    block_for_each_lun(sys, "/dev/top", dev, append_lun, luns);
+    assert_string_equal(luns->str, expected);
+}
+
+static void only_logical_volumes_and_partition_maps_are_resolved_to_their_luns(void **unused)
+{
+    (void)unused;
+    make("cd $D/sys && echo 8:0 >sda/dev && echo 253:0 >mp/dev");
+    assert_luns(makedev(253, 2), "/dev/sda 8:0;");
+    assert_luns(makedev(253, 1), "/dev/mp 253:0;");
+    assert_luns(makedev(253, 0), "/dev/top 253:0;");
+    assert_luns(makedev(9, 0), "/dev/top 9:0;");
+    assert_luns(makedev(7, 9), "/dev/top 7:9;"); /* absent from sysfs */
+}
+
+static void a_map_with_a_vanishing_slave_has_no_id(void **unused)
+{
+    (void)unused;
+    make("ln -s ../../gone $D/sys/mp/slaves/");
+    assert_false(disk_id_of_block_device(sys, makedev(253, 0), id));
+    make("rm $D/sys/mp/slaves/gone");
 }
 
 static void write_file(const char *name, const char *text)
@@ -326,6 +360,8 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_block_device_is_identified_by_its_wwid),
+        cmocka_unit_test(only_logical_volumes_and_partition_maps_are_resolved_to_their_luns),
+        cmocka_unit_test(a_map_with_a_vanishing_slave_has_no_id),
         cmocka_unit_test(the_size_and_disks_of_a_volume_group_are_parsed_from_vgs_output),
         cmocka_unit_test(the_id_of_a_logical_volume_includes_the_ids_of_its_physical_volumes),
         cmocka_unit_test(a_drbd_disk_is_identified_by_its_resource_and_peer_addresses),
