@@ -313,10 +313,9 @@ static void add_device_needs_from_table(struct needs_collector *t, xmlNode *devi
 
 /* Adds the UNIX socket of a character device or a vhost-user interface. QEMU either creates the socket or
  * connects to an existing one. */
-static void add_socket_need(struct needs_collector *t, xmlNode *n)
+static void add_socket_need(struct needs_collector *t, xmlNode *n, const char *type)
 {
     const char *mode = value_at_path(t, n, "source@mode"), *path = value_at_path(t, n, "source@path");
-    const char *type = value_at_path(t, n, "@type");
 
     if (path[0] != '/') {
         return;
@@ -404,11 +403,8 @@ static void add_device_needs(struct needs_collector *t, xmlNode *n)
 {
     const char *type = value_at_path(t, n, "@type");
 
-    if (xmlStrEqual(n->name, X("smartcard"))) {
-        type = value_at_path(t, n, "@mode");
-    }
-    add_device_needs_from_table(t, n, type);
-    add_socket_need(t, n);
+    add_device_needs_from_table(t, n, xml_is_named(n, "smartcard") ? value_at_path(t, n, "@mode") : type);
+    add_socket_need(t, n, type);
     if (xmlStrEqual(n->name, X("graphics"))) {
         add_graphics_needs(t, n);
     } else if (xmlStrEqual(n->name, X("hostdev")) && strcmp(type, "usb") == 0) {

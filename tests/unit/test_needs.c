@@ -101,6 +101,8 @@ static const struct {
      TIED("the VM's mediated device")},
     {"<redirdev bus='usb' type='spicevmc'/>", FINE},
     {"<smartcard mode='passthrough' type='spicevmc'/>", FINE},
+    {"<smartcard mode='passthrough' type='unix'><source mode='connect' path='/srv/card'/></smartcard>",
+     TIED("the VM's character device socket")},
     {"<smartcard mode='host'/>", TIED("the VM's smartcard reader")},
     {"<smartcard "
      "mode='host-certificates'><certificate>a</certificate><database>/srv/nssdb</database></smartcard>",
