@@ -1,6 +1,7 @@
 #include "replica/send/send.h"
 
 #include <errno.h>
+#include <glib.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -123,6 +124,7 @@ static int connect_to_site_address(struct sender *s, const char *address, long t
  */
 static int connect_to_site(struct sender *s, struct err *e)
 {
+    g_autoptr(GString) reasons = g_string_new("");
     struct err all = {RC_UNREACHABLE, "", ""};
     unsigned n = 0, first = 0;
     char address[256];
@@ -140,7 +142,6 @@ static int connect_to_site(struct sender *s, struct err *e)
         first += (unsigned char)s->vm->uuid[i];
     }
     for (unsigned i = 0; i < n; i++) {
-        size_t used = strlen(all.msg);
         struct err one = ERR_INIT;
         int rc;
 
@@ -151,10 +152,9 @@ static int connect_to_site(struct sender *s, struct err *e)
         }
         all.rc = wire_is_down(rc) ? all.rc : rc;
         (void)snprintf(all.hint, sizeof all.hint, "%s", one.hint);
-        (void)snprintf(all.msg + used, sizeof all.msg - used, "%s%s: %s", i > 0 ? "; " : "", address,
-                       one.msg);
+        g_string_append_printf(reasons, "%s%s: %s", i > 0 ? "; " : "", address, one.msg);
     }
-    (void)err_set(e, all.rc, "site '%s': %s", s->site->name, all.msg);
+    (void)err_set(e, all.rc, "site '%s': %s", s->site->name, reasons->str);
     err_hint(e, "%s", all.hint);
     return all.rc;
 }

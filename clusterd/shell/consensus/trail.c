@@ -1,5 +1,6 @@
 #include "shell/consensus/trail.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -118,11 +119,17 @@ static bool repeats_failed_join(struct trail *t, const struct event *e, const st
     return !joined && t->failed_join[e->origin] == before;
 }
 
+/* Truncates a message that does not fit. */
+static void append_to_text(struct history_row *row, const char *separator, const char *message)
+{
+    (void)g_strlcat(row->text, separator, sizeof row->text);
+    (void)g_strlcat(row->text, message, sizeof row->text);
+}
+
 void trail_write_history_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
                              const struct applied *a, struct history_row *row)
 {
     enum log_level level = entry->index <= t->local->replayed ? LOG_L_DEBUG : LOG_L_NOTICE;
-    size_t len = strlen(row->text);
     const char *why;
 
     if (a->routine || repeats_failed_join(t, e, a)) {
@@ -139,7 +146,7 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
         get_vm_name_of_event(t, e, NULL, row->vm); /* the event may have just created the VM */
     }
     if (a->rc != 0) {
-        snprintf(row->text + len, sizeof row->text - len, " - rejected: %s", a->err.msg);
+        append_to_text(row, " - rejected: ", a->err.msg);
         trail_set_fields_of_rejected_event(row);
     } else {
         trail_add_fields_of_applied_event(t->local->st, e, row);
@@ -150,7 +157,7 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
         base_log(t->base, LOG_L_ERROR, "alarm: %s", a->err.msg);
     }
     if (a->rc == 0 && a->alarm) {
-        snprintf(row->text + len, sizeof row->text - len, " - %s", a->err.msg);
+        append_to_text(row, " - ", a->err.msg);
     }
     t->base->p.store.history_add(t->base->p.store.ctx, row);
 }
