@@ -1,4 +1,4 @@
-EXTRA_DIST += tests/lint tests/lint.old tests/dialect.old tests/on tests/packages tests/prepare tests/quickstart tests/run tests/documents tests/example tests/includes tests/levels tests/protocol
+EXTRA_DIST += tests/.clang-tidy tests/lint tests/lint.old tests/dialect.old tests/on tests/packages tests/prepare tests/quickstart tests/run tests/documents tests/example tests/includes tests/levels tests/protocol
 EXTRA_DIST += tests/long tests/record tests/release tests/results.md
 EXTRA_DIST += tests/nfs/cases.sh tests/nfs/guest.sh tests/nfs/machine.sh tests/nfs/run \
 	tests/drbd/guest.sh tests/drbd/run tests/reservations/guest.sh tests/reservations/run \

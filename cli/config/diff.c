@@ -1,5 +1,6 @@
 #include "config/diff.h"
 
+#include <glib.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,10 +21,7 @@ struct change *diff_change(struct changes *d, char sign, const char *object, con
 
     if (d->n == d->cap) {
         d->cap = d->cap ? 2 * d->cap : 16;
-        d->v = realloc(d->v, d->cap * sizeof *d->v);
-        if (d->v == NULL) {
-            abort();
-        }
+        d->v = g_renew(struct change, d->v, d->cap);
     }
     c = &d->v[d->n++];
     memset(c, 0, sizeof *c);
@@ -43,7 +41,7 @@ void diff_fini(struct changes *d)
         json_object_put(d->v[i].warnings);
         free(d->v[i].key);
     }
-    free(d->v);
+    g_free(d->v);
     memset(d, 0, sizeof *d);
 }
 

@@ -1,6 +1,7 @@
 /* table.c - prints tables with aligned columns, and provides terminal colours. */
 #include "output/output.h"
 
+#include <glib.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,10 +31,10 @@ void table_cell(struct table *t, const char *fmt, ...)
 
     if (t->cells == t->cap) {
         t->cap = t->cap ? 2 * t->cap : 64;
-        t->cell = realloc(t->cell, t->cap * sizeof *t->cell);
+        t->cell = g_renew(char *, t->cell, t->cap);
     }
     va_start(ap, fmt);
-    if (t->cell == NULL || vasprintf(&text, fmt, ap) < 0) {
+    if (vasprintf(&text, fmt, ap) < 0) {
         abort();
     }
     va_end(ap);
@@ -92,7 +93,7 @@ void table_print(struct table *t, unsigned indent)
     for (unsigned i = 0; i < t->cells; i++) {
         free(t->cell[i]);
     }
-    free(t->cell);
+    g_free(t->cell);
     free(wide);
     free(t);
 }
