@@ -27,7 +27,8 @@ bool mtus_differ(const struct state *s);
 node_set mtu_too_small_on(const struct state *s, const struct vm *vm, node_set nodes);
 /* Returns the nodes that placement uses only as a last resort. */
 node_set mtu_last_resorts(const struct decide *d, const struct vm *vm);
-/* Returns the nodes that the running VM must not move to, because its MTU would shrink there. */
+/* Returns the nodes that the running VM must not move to, because its MTU would shrink there. The VM
+ * must have a claim. */
 node_set mtu_nodes_barred_from_move(const struct decide *d, const struct vm *vm);
 /* Returns false if no MTU on the node is too small. Otherwise names the network and both sizes. */
 bool mtu_describe_shortfall(const struct state *s, const struct vm *vm, uint32_t node, char out[TEXT_SIZE]);

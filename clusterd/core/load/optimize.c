@@ -5,7 +5,6 @@
 #include "core/node/zone.h"
 #include "core/op/create.h"
 #include "core/vm/images.h"
-#include "core/vm/readiness.h"
 #include "core/volume/lost_path.h"
 #include "core/placement/impl.h"
 
@@ -65,7 +64,7 @@ node_set optimize_acceptable_targets_for_vm(const struct decide *d, const struct
 {
     return member_nodes_with_no_more_members_than(vm, vm->claim[0].node) &
            zone_nodes_with_no_more_peers_than(d->s, vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm) &
-           ~place_doubtful_nodes(d, vm) & ~readiness_nodes_barred_from_move(d, vm);
+           ~place_doubtful_nodes(d, vm);
 }
 
 /* Whether the wall clock time since_ms is less than span_ms ago. A future time, which occurs after the

@@ -127,10 +127,13 @@ static node_set targets_of(struct room_search *r, struct resident *v)
 
     if (!v->has_targets[d->may_degrade] && vm->tries == 0 && vm->condition == CONDITION_NORMAL &&
         optimize_may_rebalance_vm(d, vm)) {
-        r->has_barred_targets |= readiness_nodes_barred_from_move(d, vm) != 0;
-        *targets = place_reachable(d, vm) & vm_cpu_compatible_nodes(d->s, vm) &
-                   optimize_acceptable_targets_for_vm(d, vm) & ~d->live_closed & ~d->unsteady &
-                   ~live_migration_unreachable_nodes(d, vm->claim[0].node) &
+        node_set reachable = place_reachable(d, vm);
+
+        if (!r->has_barred_targets && reachable != d->open) { /* a barred node is not reachable */
+            r->has_barred_targets = readiness_nodes_barred_from_move(d, vm) != 0;
+        }
+        *targets = reachable & vm_cpu_compatible_nodes(d->s, vm) & optimize_acceptable_targets_for_vm(d, vm) &
+                   ~d->live_closed & ~d->unsteady & ~live_migration_unreachable_nodes(d, vm->claim[0].node) &
                    ~state_nodes_with_same_host_uuid(d->s, vm->claim[0].node) & ~vm_claim_set(vm);
     }
     v->has_targets[d->may_degrade] = true;
