@@ -28,8 +28,10 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/adopt.c \
 	agents/vm/balloon.c agents/vm/balloon.h \
 	agents/vm/blockers.c agents/vm/blockers.h \
+	agents/vm/start.c agents/vm/start.h \
 	agents/vm/start_forecast.c agents/vm/start_forecast.h \
 	agents/vm/start_test.c \
+	agents/vm/stop.c \
 	agents/vm/storage_probe.c agents/vm/storage_probe.h \
 	agents/vm/definition.h \
 	agents/vm/definition_compare.c \
