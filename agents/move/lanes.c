@@ -79,7 +79,13 @@ static int start_network_probe(const struct lane *lane)
         }
         return -1;
     }
-    (void)connect(fd, six ? (struct sockaddr *)&in6 : (struct sockaddr *)&in, six ? sizeof in6 : sizeof in);
+    /* An immediate error, such as a missing route, does not appear in SO_ERROR later. */
+    if (connect(fd, six ? (struct sockaddr *)&in6 : (struct sockaddr *)&in, six ? sizeof in6 : sizeof in) !=
+            0 &&
+        errno != EINPROGRESS && errno != ECONNREFUSED) {
+        (void)close(fd);
+        return -1;
+    }
     return fd;
 }
 
