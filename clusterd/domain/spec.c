@@ -391,7 +391,15 @@ static void add_standard_devices(xmlNode *devices)
     (void)add(devices, "input", "type", "tablet", "bus", "usb", NULL);
     (void)add(add(devices, "graphics", "type", "vnc", NULL), "listen", "type", "socket", NULL);
     (void)add(add(devices, "video", NULL), "model", "type", "vga", NULL);
-    (void)add(add(devices, "memballoon", "model", "virtio", NULL), "stats", "period", "30", NULL);
+}
+
+/* Linux reports the pages that it has freed. QEMU then drops them, so a migration finds them empty. */
+static void add_balloon(xmlNode *devices, enum spec_os os)
+{
+    xmlNode *balloon = add(devices, "memballoon", "model", "virtio", "freePageReporting",
+                           os == SPEC_LINUX ? "on" : NULL, NULL);
+
+    (void)add(balloon, "stats", "period", "30", NULL);
 }
 
 static int add_devices(xmlNode *root, const struct domain_spec *spec, struct err *e)
@@ -407,6 +415,7 @@ static int add_devices(xmlNode *root, const struct domain_spec *spec, struct err
         spec_append_nic(devices, &spec->nic[i]);
     }
     add_standard_devices(devices);
+    add_balloon(devices, spec->os);
     if (spec->has_tpm) {
         (void)add(add(devices, "tpm", "model", "tpm-crb", NULL), "backend", "type", "emulator", "version",
                   "2.0", NULL);

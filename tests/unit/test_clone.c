@@ -99,11 +99,28 @@ static void generated_domain_xml_has_escaped_disk_paths_and_unique_disk_targets(
     }
 }
 
+static void only_linux_vms_get_free_page_reporting(void **unused)
+{
+    static const enum spec_os systems[] = {SPEC_LINUX, SPEC_WINDOWS, SPEC_OTHER};
+    struct domain_spec spec = {.name = "new", .uuid = NEW_UUID, .type = "kvm", .memory_mib = 64, .cpus = 1};
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof systems / sizeof *systems; i++) {
+        spec.os = systems[i];
+        AUTO_FREE char *xml = spec_write_xml(&spec, NULL);
+
+        assert_non_null(strstr(xml, spec.os == SPEC_LINUX
+                                        ? "<memballoon model=\"virtio\" freePageReporting=\"on\">"
+                                        : "<memballoon model=\"virtio\">"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_clone_does_not_inherit_the_originals_name_uuid_or_mac_address),
         cmocka_unit_test(cloning_a_shared_disk_is_refused),
+        cmocka_unit_test(only_linux_vms_get_free_page_reporting),
         cmocka_unit_test(generated_domain_xml_has_escaped_disk_paths_and_unique_disk_targets)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
