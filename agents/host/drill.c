@@ -142,6 +142,7 @@ int drill_run_named_step(const char *step)
             rc = steps[i].run(&r, &err);
         }
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer does not know AUTO_FREE */
     if (rc != 0) {
         (void)fprintf(stderr, "ocf-exit-reason:%s\n", err.msg);
     }

@@ -160,6 +160,7 @@ int main(void)
     while (getline(&line, &size, stdin) > 0) {
         answer(line);
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer does not know AUTO_FREE */
     package_fini(&package);
     return 0;
 }

@@ -42,6 +42,7 @@ static bool next_writable_mapping(FILE *maps, uint64_t *start, uint64_t *end)
             return true;
         }
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer does not know AUTO_FREE */
     return false;
 }
 
@@ -70,7 +71,9 @@ static uint64_t sample_memory(const struct process *p)
     }
     /* An odd number of pages, so that the samples do not all hit the same place in aligned blocks. */
     step = ((total / METER_PAGE_BYTES / SAMPLES) | 1) * METER_PAGE_BYTES;
-    rewind(p->maps);
+    if (fseek(p->maps, 0, SEEK_SET) != 0) {
+        return UINT64_MAX;
+    }
     while (next_writable_mapping(p->maps, &start, &end)) {
         for (; offset < end - start; offset += step) {
             data += page_has_data(p, start + offset) ? step : 0;

@@ -182,6 +182,7 @@ static int read_blockdev_options(pid_t qemu, struct json_object *nodes, struct e
         }
         is_blockdev = strcmp(argument, "-blockdev") == 0;
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the analyzer does not know AUTO_FREE */
     return RC_OK;
 }
 

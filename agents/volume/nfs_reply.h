@@ -9,6 +9,7 @@
 #define NFS_REPLY_MAX     8192
 
 enum nfs_operation {
+    NFS_NO_OPERATION = 0,
     NFS_SETCLIENTID = 35,
     NFS_SETCLIENTID_CONFIRM = 36,
     NFS_EXCHANGE_ID = 42,

@@ -58,6 +58,7 @@ static int check_root_name_uuid_and_device_count(const struct domain *d, const c
     for (size_t i = 0; i < d->n_devices; i++) {
         nics += strcmp(d->devices[i].kind, "interface") == 0;
     }
+    /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): err_set() never returns RC_OK here */
     if (strcmp(d->root, "domain") != 0) {
         return err_set(e, RC_BAD_INPUT, "%s is not a libvirt domain: its root element is not <domain>",
                        document_name);

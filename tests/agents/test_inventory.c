@@ -89,7 +89,7 @@ static void print_to(const struct inventory *inv, bool detail, char *out, size_t
 
     assert_non_null(f);
     inventory_print(inv, detail, f);
-    rewind(f);
+    assert_int_equal(fseek(f, 0, SEEK_SET), 0);
     n = fread(out, 1, size - 1, f);
     out[n] = '\0';
     (void)fclose(f);

@@ -129,6 +129,7 @@ static int restore_state_file_from_image(const char *image, const char *state_fi
 
     rc = rc == RC_OK ? read_firmware_disk(d, &data, &len, e) : rc;
     (void)disk_close(d, NULL);
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): err_set() never returns RC_OK here */
     rc = rc == RC_OK ? files_replace(state_file_path, data + LENGTH, len, MODE, e) : rc;
     free(data);
     if (rc != RC_OK) {

@@ -143,7 +143,6 @@ int check_node_accepts_vms(struct apply *a, uint32_t id)
 
 int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
 {
-    const struct node *n = &a->s->node[id <= NODES_MAX ? id : 0];
     struct usage u = a->s->used;
     enum place_bar bar;
     char why[TEXT_SIZE];
@@ -151,6 +150,8 @@ int check_vm_target_node(struct apply *a, const struct vm *vm, uint32_t id)
     if (check_node_accepts_vms(a, id) != 0) {
         return a->out->rc;
     }
+    const struct node *n = &a->s->node[id];
+
     if (LEGACY_BELOW(a->s, 2)) {
         compute_usage_as_feature_level_1(a->s, &u);
     }
