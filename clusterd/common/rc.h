@@ -24,7 +24,7 @@
     X(RC_BUSY, -13, "busy", 4)
 
 enum rc {
-#define X(name, value, key, status) name = value,
+#define X(name, value, key, status) name = (value),
     RC_LIST(X)
 #undef X
 };

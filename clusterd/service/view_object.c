@@ -201,9 +201,9 @@ static void put_vm_show_details(const struct view *v, const struct vm *vm, struc
     unsigned n;
 
     view_put_text(o, "uuid", vm->uuid);
-    view_put(o, "disks", strings_to_json_array(vm->disk ? vm->disk[0] : NULL, sizeof vm->disk[0], vm->disks));
+    view_put(o, "disks", strings_to_json_array((const char *)vm->disk, sizeof vm->disk[0], vm->disks));
     view_put(o, "networks",
-             strings_to_json_array(vm->network ? vm->network[0] : NULL, sizeof vm->network[0], vm->networks));
+             strings_to_json_array((const char *)vm->network, sizeof vm->network[0], vm->networks));
     rows = vm_setting_rows(&n);
     view_put(o, "settings", settings_to_json(rows, n, &vm->set));
     if (vm_is_template(vm)) {

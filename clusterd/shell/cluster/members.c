@@ -138,12 +138,13 @@ static void add_or_remove_arbiter_member(struct members *ms)
 {
     unsigned votes;
     bool has = local_state_has_member(ms->local, JOURNAL_ARBITER_ID), wanted;
-    struct journal_event ev = {.member = {JOURNAL_ARBITER_ID}};
 
     (void)local_state_count_votes(ms->local, 0, &votes);
     wanted = ms->base->cfg.arbiter && ms->local->st->witness.index == 0 && votes % 2 == 0;
     if (wanted != has && !state_awaits_upgrade(ms->local->st)) {
-        ev.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE;
+        struct journal_event ev = {.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE,
+                                   .member = {JOURNAL_ARBITER_ID}};
+
         ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
         (void)driver_feed(ms->driver, &ev, NULL);
     }
