@@ -131,6 +131,7 @@ libcli_a_SOURCES = \
 	cli/request/progress.c cli/request/progress.h \
 	cli/request/query.c cli/request/query.h \
 	cli/request/tags.c cli/request/tags.h \
+	cli/request/vm_subset.c cli/request/vm_subset.h \
 	cli/request/timestamp.c cli/request/timestamp.h \
 	cli/request/value.c cli/request/value.h \
 	cli/request/wait.c cli/request/wait.h \

@@ -5,6 +5,7 @@
 #include "recoveries/recoveries.h"
 
 #include "request/client.h"
+#include "request/vm_subset.h"
 #include "output/output.h"
 
 #include <stdio.h>
@@ -32,25 +33,43 @@ struct search_request {
     bool quiet; /* do not print errors */
 };
 
-static int query_daemon(struct cli *c, const struct search_request *search, const char *command,
-                        struct json_object *args, struct json_object **result)
+static int report_failure(struct cli *c, const struct search_request *search, int rc, struct err *err)
 {
-    struct err err = ERR_INIT;
-    int rc = client_call(c, command, args, result, &err);
+    return rc == 0 || search->quiet ? rc : cli_fail(c, err, "cannot read the events");
+}
 
-    return rc == 0 || search->quiet ? rc : cli_fail(c, &err, "cannot read the events");
+/* Fetches the VMs of the search that may be waiting for a restart, in the form of `vm list`. */
+static int fetch_vms(struct cli *c, const struct search_request *search, struct json_object **result)
+{
+    struct json_object *args, *vm = NULL;
+    struct err err = ERR_INIT;
+    int rc;
+
+    if (search->vm == NULL || !name_valid(search->vm)) {
+        return report_failure(c, search, vm_subset_fetch(c, "down", result, &err), &err);
+    }
+    args = client_args("vm", search->vm, NULL);
+    put_bool(args, "brief", true);
+    rc = client_call(c, "vm show", args, &vm, &err);
+    if (rc == RC_NOT_FOUND) { /* a removed VM still has its recoveries */
+        return 0;
+    }
+    *result = json_object_new_object();
+    append_json(put_list(*result, "vms"), vm);
+    return report_failure(c, search, rc, &err);
 }
 
 static int fetch_next_event_page(struct cli *c, const struct search_request *w, struct rows *rows)
 {
     struct json_object *args = json_object_new_object(), *result = NULL;
+    struct err err = ERR_INIT;
     int rc;
 
     put_bool(args, "recoveries", true);
     if (rows->before != 0) {
         put_int(args, "before_index", rows->before);
     }
-    rc = query_daemon(c, w, "events", args, &result);
+    rc = report_failure(c, w, client_call(c, "events", args, &result, &err), &err);
     if (rc == 0) {
         rows->page[rows->pages++] = json_object_get(out_get(result, "events"));
         rows->before = out_int(result, "more");
@@ -134,7 +153,7 @@ static struct json_object *search_recoveries(struct cli *c, const struct search_
     struct json_object *vms = NULL, *document = NULL;
     bool enough = false;
 
-    *rc_out = query_daemon(c, w, "vm list", NULL, &vms);
+    *rc_out = fetch_vms(c, w, &vms);
     while (*rc_out == 0 && !enough) {
         struct recoveries *r;
 

@@ -14,6 +14,7 @@
 #include "output/output.h"
 #include "request/client.h"
 #include "request/query.h"
+#include "request/vm_subset.h"
 #include "vm/new_vm.h"
 
 #define IMAGES_MAX 1000
@@ -86,10 +87,14 @@ int choices_print(struct cli *c)
     AUTO_JSON struct json_object *vms = NULL, *volumes = NULL, *place = NULL, *o = json_object_new_object();
     struct json_object *all, *images = put_list(o, "images");
     char network[NEW_VM_NETWORK_SIZE];
+    struct err err = ERR_INIT;
     const char *volume;
 
-    if (query_get(c, "vm list", NULL, &vms, "list the templates") != 0 ||
-        query_get(c, "volume list", NULL, &volumes, "list the volumes") != 0) {
+    if (vm_subset_fetch(c, "templates", &vms, &err) != 0) {
+        (void)cli_fail(c, &err, "cannot list the templates");
+        return RC_FAILED;
+    }
+    if (query_get(c, "volume list", NULL, &volumes, "list the volumes") != 0) {
         return RC_FAILED;
     }
     all = out_get(volumes, "volumes");

@@ -7,15 +7,7 @@
 #include "core/options.h"
 #include "output/output.h"
 #include "request/client.h"
-
-/* Returns the list from the reply, which the caller owns, or NULL. */
-static struct json_object *fetch_list(struct cli *c, const char *command, const char *key)
-{
-    AUTO_JSON struct json_object *reply = NULL;
-    struct err err = ERR_INIT;
-
-    return client_call(c, command, NULL, &reply, &err) == 0 ? json_object_get(out_get(reply, key)) : NULL;
-}
+#include "request/vm_subset.h"
 
 /* A rule continues without the VM if two others remain. */
 static void add_rule(struct json_object *rule, const char *vm, struct json_object *references)
@@ -51,10 +43,14 @@ static void add_dependencies(struct json_object *dependent, const char *vm, stru
 
 struct json_object *references_fetch(struct cli *c, const char *vm)
 {
-    AUTO_JSON struct json_object *rules = fetch_list(c, "rule list", "rules");
-    AUTO_JSON struct json_object *vms = fetch_list(c, "vm list", "vms");
-    struct json_object *references = json_object_new_array();
+    AUTO_JSON struct json_object *rule_list = NULL, *vm_list = NULL;
+    struct json_object *references = json_object_new_array(), *rules, *vms;
+    struct err err = ERR_INIT;
 
+    (void)client_call(c, "rule list", NULL, &rule_list, &err);
+    (void)vm_subset_fetch(c, "dependent", &vm_list, &err);
+    rules = out_get(rule_list, "rules");
+    vms = out_get(vm_list, "vms");
     for (size_t i = 0; i < out_length(rules); i++) {
         add_rule(json_object_array_get_idx(rules, i), vm, references);
     }

@@ -22,12 +22,28 @@
 #include "service/serve_features.h"
 #include "service/view_details.h"
 #include "service/view_impl.h"
+#include "service/view_object.h"
 #include "service/definition_check.h"
+
+/* `only` is that argument of `vm list`, or NULL. */
+static bool is_selected(const struct view *v, const struct vm *vm, const char *only)
+{
+    if (only == NULL) {
+        return true;
+    }
+    if (strcmp(only, "templates") == 0) {
+        return vm_is_template(vm);
+    }
+    if (strcmp(only, "dependent") == 0) {
+        return vm->set.start_after[0] != '\0';
+    }
+    return vm->wanted == WANT_RUNNING && strcmp(view_vm_state_key(v, vm), "running") != 0;
+}
 
 static int handle_vm_list(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;
-    const char *name = arg_text(c, "node");
+    const char *name = arg_text(c, "node"), *only = arg_text(c, "only");
     const struct node *node = name != NULL ? state_node_by_name(s, name) : NULL;
     struct json_object *list;
 
@@ -40,6 +56,9 @@ static int handle_vm_list(struct call *c, struct json_object **result)
         struct json_object *vm, *backup;
 
         if (node != NULL && node->id != (where != 0 ? where : s->vm[i]->owner)) {
+            continue;
+        }
+        if (!is_selected(&c->view, s->vm[i], only)) {
             continue;
         }
         vm = view_vm(&c->view, s->vm[i], false);

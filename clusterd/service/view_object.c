@@ -8,6 +8,7 @@
 #include "core/vm/condition.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
+#include "service/view_object.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/template.h"
 #include "core/volume/lock_test.h"
@@ -227,7 +228,7 @@ static void put_vm_show_details(const struct view *v, const struct vm *vm, struc
 }
 
 /* Without quorum, the cluster state is outdated, but this node still knows its own VMs. */
-static const char *current_vm_state_key(const struct view *v, const struct vm *vm)
+const char *view_vm_state_key(const struct view *v, const struct vm *vm)
 {
     enum obs_state own = v->shell != NULL ? shell_own_vm_state(v->shell, vm) : OBS_UNKNOWN;
 
@@ -242,7 +243,7 @@ struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "name", vm->name);
-    view_put_text(o, "state", current_vm_state_key(v, vm));
+    view_put_text(o, "state", view_vm_state_key(v, vm));
     view_put(o, "node", view_node_name(v, vm_where(v->s, vm)));
     view_put(o, "owner", view_node_name(v, vm->owner));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
