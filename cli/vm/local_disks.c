@@ -154,27 +154,34 @@ static int plan_local_disk_moves(struct cli *c, struct plan *p, const char *xml,
     return 0;
 }
 
+/* The member "vm" of the result names the cluster's VM with this UUID, if there is one. */
+static int find_vm_by_uuid(struct cli *c, const char *uuid, struct json_object **result)
+{
+    struct json_object *args = client_args("uuid", uuid, NULL);
+
+    put_bool(args, "own", true);
+    return query_get(c, "vm images", args, result, "compare the VM with the cluster's VMs");
+}
+
 /* Refuses a VM whose UUID or name is already in the cluster. Compares all UUIDs, because a leftover
  * libvirt definition of a cluster VM may have another name. */
 static int check_vm_not_in_cluster(struct cli *c, const struct plan *p)
 {
-    AUTO_JSON struct json_object *list = NULL;
+    AUTO_JSON struct json_object *list = NULL, *same_uuid = NULL;
     int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
     struct json_object *vms = out_get(list, "vms");
 
+    rc = rc != 0 ? rc : find_vm_by_uuid(c, p->before.uuid, &same_uuid);
     for (size_t i = 0; i < out_length(vms) && rc == 0; i++) {
         const char *name = get_text(json_object_array_get_idx(vms, i), "name");
-        AUTO_JSON struct json_object *vm = NULL;
 
-        rc = query_get(c, "vm show", client_args("vm", name, NULL), &vm,
-                       "compare the VM with the cluster's VMs");
-        if (rc == 0 && strcmp(out_text(vm, "uuid"), p->before.uuid) == 0) {
+        if (!out_is_null(same_uuid, "vm") && strcmp(name, get_text(same_uuid, "vm")) == 0) {
             rc = cli_refuse(c, RC_REFUSED,
                             cli_format("to move its disks: clusterctl vm migrate %s --storage %s", name,
                                        cli_value(c, "storage"))
                                 .text,
                             "cannot add VM '%s': it is already in the cluster as VM '%s'", c->arg[0], name);
-        } else if (rc == 0 && strcmp(name, planned_vm_name(p)) == 0) {
+        } else if (strcmp(name, planned_vm_name(p)) == 0) {
             rc = cli_refuse(c, RC_REFUSED, "choose a different name with --name",
                             "cannot add VM '%s': the cluster has another VM named '%s'", c->arg[0], name);
         }
