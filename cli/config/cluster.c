@@ -151,52 +151,79 @@ static struct json_object *nondefault_vm_settings(struct json_object *settings)
 
     vm_settings_init(&dflt);
     for (unsigned i = 0; i < n; i++) {
+        if (out_get(settings, rows[i].key) == NULL) {
+            continue;
+        }
         option_text(&rows[i], &dflt, text, sizeof text);
-        if (out_get(settings, rows[i].key) != NULL && strcmp(out_text(settings, rows[i].key), text) != 0) {
+        if (strcmp(out_text(settings, rows[i].key), text) != 0) {
             put_text(changed, rows[i].key, out_text(settings, rows[i].key));
         }
     }
     return changed;
 }
 
-static int fetch_vm_into_model(struct cli *c, struct json_object *model, const char *name,
-                               struct json_object *vm_states_out)
+/* `vm` is from the reply to `vm definitions` or `vm show`. */
+static void add_vm_to_model(struct json_object *model, struct json_object *vm,
+                            struct json_object *vm_states_out)
 {
-    AUTO_JSON struct json_object *vm = NULL;
-    struct json_object *args = client_args("vm", name, NULL), *o;
-    int rc;
+    struct json_object *o = json_object_new_object();
 
-    put_bool(args, "xml", true);
-    put_bool(args, "brief", true);
-    rc = query_get(c, "vm show", args, &vm, WHAT);
-    if (rc != 0) {
-        return rc;
-    }
-    o = json_object_new_object();
     put_text(o, "wanted", out_text(vm, "wanted"));
     put_json(o, "settings", nondefault_vm_settings(out_get(vm, "settings")));
     put_text(o, "xml", get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml"));
     if (out_bool(vm, "lacks_itco")) {
         put_bool(o, "lacks_itco", true);
     }
-    put_json(out_get(model, "vms"), name, o);
+    put_json(out_get(model, "vms"), get_text(vm, "name"), o);
     if (vm_states_out != NULL) {
-        put_text(vm_states_out, name, out_text(vm, "state"));
+        put_text(vm_states_out, get_text(vm, "name"), out_text(vm, "state"));
     }
-    return 0;
 }
 
-static int fetch_vms_into_model(struct cli *c, struct json_object *model, struct json_object *vm_states_out)
+/* For a daemon of release 1.2, which lacks `vm definitions`. */
+static int fetch_vms_one_by_one(struct cli *c, struct json_object *model, struct json_object *vm_states_out)
 {
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "vm list", NULL, &result, WHAT);
     struct json_object *list = out_get(result, "vms");
 
     for (size_t i = 0; rc == 0 && i < out_length(list); i++) {
-        rc = fetch_vm_into_model(c, model, out_text(json_object_array_get_idx(list, i), "name"),
-                                 vm_states_out);
+        struct json_object *args =
+            client_args("vm", get_text(json_object_array_get_idx(list, i), "name"), NULL);
+        AUTO_JSON struct json_object *vm = NULL;
+
+        put_bool(args, "xml", true);
+        put_bool(args, "brief", true);
+        rc = query_get(c, "vm show", args, &vm, WHAT);
+        if (rc == 0) {
+            add_vm_to_model(model, vm, vm_states_out);
+        }
     }
     return rc;
+}
+
+static int fetch_vms_into_model(struct cli *c, struct json_object *model, struct json_object *vm_states_out)
+{
+    AUTO_JSON struct json_object *page = NULL;
+
+    do {
+        struct json_object *args = client_args("from", get_text(page, "more"), NULL);
+        struct err err = ERR_INIT;
+        int rc;
+
+        json_object_put(STEAL(page));
+        rc = client_call(c, "vm definitions", args, &page, &err);
+        if (rc == RC_USAGE) {
+            return fetch_vms_one_by_one(c, model, vm_states_out);
+        }
+        if (rc != 0) {
+            return cli_fail(c, &err, "cannot " WHAT);
+        }
+        for (size_t i = 0; i < out_length(out_get(page, "vms")); i++) {
+            add_vm_to_model(model, json_object_array_get_idx(out_get(page, "vms"), i), vm_states_out);
+        }
+    } while (!out_is_null(page, "more"));
+    return 0;
 }
 
 int config_from_cluster(struct cli *c, struct json_object *states, struct json_object **model)

@@ -17,6 +17,7 @@ const struct command command_requests[] = {
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}, {.key = "set", .type = ARG_SETTINGS}}},
     {.name = "vm discard", /* vm edit --discard */
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}, {.key = "check", .type = ARG_FLAG}}},
+    {.name = "vm definitions", .arg = {{.key = "from", .type = ARG_NAME}}}, /* see service/serve_config.h */
     {.name = "vm images",
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* see cli/vm/disk_images.h */
              {.key = "own", .type = ARG_FLAG}}}, /* return only this VM's images, not other VMs' disks */

@@ -37,6 +37,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_plan.c \
 	clusterd/service/serve_role.c \
 	clusterd/service/serve_replace.c \
+	clusterd/service/serve_config.c clusterd/service/serve_config.h \
 	clusterd/service/serve_room.c \
 	clusterd/service/serve_rule.c \
 	clusterd/service/serve_shutdown.c \
