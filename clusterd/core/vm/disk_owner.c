@@ -17,7 +17,8 @@ int disk_owner_refuse_backing_file(const struct state *s, const char *vm_name, c
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *other = s->vm[i];
 
-        if (vm_has_backing_file(other, path) && strcmp(other->name, vm_name) != 0) {
+        if (other->has_backing_files && vm_has_backing_file(other, path) &&
+            strcmp(other->name, vm_name) != 0) {
             (void)err_set(
                 err, RC_REFUSED,
                 "image '%.200s' is a backing file of VM '%s', and a write would corrupt that VM's disk (D18)",
