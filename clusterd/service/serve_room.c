@@ -177,12 +177,24 @@ static struct loss_times estimate_loss_times(const struct view *v, node_set node
     return t;
 }
 
+static int votes_that_can_be_lost(const struct view *v)
+{
+    struct journal_status *j = calloc(1, sizeof *j);
+    unsigned votes = 0;
+
+    if (j != NULL && v->journal != NULL && v->quorate) {
+        journal_status(v->journal, j);
+        votes = view_spare_votes(v, j);
+    }
+    free(j);
+    return (int)votes;
+}
+
 static bool keeps_quorum_without(const struct view *v, node_set nodes)
 {
-    AUTO_JSON struct json_object *cluster = view_cluster(v);
     int lost = __builtin_popcountll(v->world.present & nodes);
 
-    return lost <= json_object_get_int(get_json(cluster, "can_lose")) ||
+    return lost <= votes_that_can_be_lost(v) ||
            (view_takeover_side(v) != 0 && (view_takeover_side(v) & nodes) == 0) ||
            (view_half_goes_on(v) && 2 * lost <= __builtin_popcountll(v->world.present));
 }
