@@ -91,16 +91,8 @@ struct planning {
     struct state *s;
     struct json_object *moves; /* borrowed */
     uint32_t node, drain_ms, count;
+    bool found_blocker;
 };
-
-static void mark_vm_if_it_blocks_update(void *ctx, const struct rolling_move *m)
-{
-    struct planning *p = ctx;
-
-    if (m->kind == OP_NONE && !m->no_room) {
-        m->vm->blocks_update = p->s->rolling.op;
-    }
-}
 
 static void add_vm_move_to_plan(void *ctx, const struct rolling_move *m)
 {
@@ -131,6 +123,35 @@ static void add_vm_move_to_plan(void *ctx, const struct rolling_move *m)
         p->drain_ms = m->end_ms;
     }
     p->count += op_row(m->kind)->moves;
+}
+
+static void add_vm_move_and_mark_blocker(void *ctx, const struct rolling_move *m)
+{
+    struct planning *p = ctx;
+
+    if (m->kind == OP_NONE && !m->no_room) {
+        m->vm->blocks_update = p->s->rolling.op;
+        p->found_blocker = true;
+    }
+    add_vm_move_to_plan(p, m);
+}
+
+/* Appends the moves of the host's drain to p->moves. The update treats a VM differently once it is known to
+ * block the drain, so the prediction is repeated if it finds such a VM. */
+static int plan_host_drain(struct planning *p, const struct world *w)
+{
+    const size_t first = list_length(p->moves);
+    int rc;
+
+    p->drain_ms = p->count = 0;
+    p->found_blocker = false;
+    rc = rolling_predict_drain(p->s, w, p->node, add_vm_move_and_mark_blocker, p);
+    if (rc != 0 || !p->found_blocker) {
+        return rc;
+    }
+    (void)json_object_array_del_idx(p->moves, first, list_length(p->moves) - first);
+    p->drain_ms = p->count = 0;
+    return rolling_predict_drain(p->s, w, p->node, add_vm_move_to_plan, p);
 }
 
 /* Applies the planned moves in p->moves, from index `first_move_index` on, to the copy of the state, so that
@@ -164,11 +185,8 @@ static int plan_host_update(struct planning *p, const struct world *w, struct js
     const struct state *timed = p->s->rolling.drill.on ? p->s : p->view->s;
     size_t first = list_length(p->moves);
     bool guess;
-    int rc;
+    int rc = plan_host_drain(p, w);
 
-    p->drain_ms = p->count = 0;
-    rc = rolling_predict_drain(p->s, w, p->node, mark_vm_if_it_blocks_update, p);
-    rc = rc != 0 ? rc : rolling_predict_drain(p->s, w, p->node, add_vm_move_to_plan, p);
     simulate_planned_vm_moves(p, first);
     view_put_text(o, "node", n->name);
     view_put_bool(o, "asleep", n->sleep.state != SLEEP_AWAKE);
