@@ -11,8 +11,8 @@
  *     "dependent"  have the setting start_after
  *     "templates"
  *
- * The caller must still check each VM, because the list has all VMs if clusterd refuses the selection. It
- * does so for users who are not admins, and in releases up to 1.2.
+ * The caller must still check each VM, because the list has all VMs if clusterd refuses the selection, as
+ * release 1.2 does.
  */
 int vm_subset_fetch(struct cli *c, const char *subset, struct json_object **result, struct err *err);
 

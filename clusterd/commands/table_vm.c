@@ -69,7 +69,7 @@ const struct command vm_commands[] = {
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node", .level = ACCESS_VIEW,
               .help = "only the VMs that run on this node, and the stopped VMs that are assigned to it"},
              /* see cli/request/vm_subset.h */
-             {.key = "only", .type = ARG_WORD, .choices = "down|dependent|templates"}}},
+             {.key = "only", .type = ARG_WORD, .level = ACCESS_VIEW, .choices = "down|dependent|templates"}}},
     {.name = "vm show", .level = ACCESS_VIEW,
      .summary = "show a VM's details, settings and the reason for its placement",
      .details = "The stored domain XML tracks changes to the running VM: attached devices, media, memory, "

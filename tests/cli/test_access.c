@@ -48,7 +48,7 @@ static const struct right {
     {"site list", ACCESS_VIEW, ""},
     {"status", ACCESS_VIEW, ""},
     {"status news", ACCESS_VIEW, "after"},
-    {"vm list", ACCESS_VIEW, "node"},
+    {"vm list", ACCESS_VIEW, "node only=down|dependent|templates"},
     {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep reuse limit ignore_uplink mode=live|quick"},
     {"vm show", ACCESS_VIEW, "vm brief"},
     {"volume list", ACCESS_VIEW, "available"},
