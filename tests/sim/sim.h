@@ -176,6 +176,9 @@ struct sim {
     /* The operator. */
     unsigned step; /* of the setup */
     uint64_t request, step_request, step_retry_at;
+    struct {
+        uint64_t request, expires; /* a daemon that dies gives no answer */
+    } removal;                     /* the newest node removal without an answer */
     bool step_waits;
 
     /* The checks. */
@@ -551,8 +554,9 @@ void reboot_look(void);
 /* sim_operator.c, sim_setup.c, sim_commands.c */
 void drive_operator(void);
 void operator_asks(struct host *h, struct event *e); /* takes the event over */
-struct images operator_images(int vm);               /* for `vm add` */
-void operator_drains(uint32_t node);                 /* until it has booted */
+bool operator_awaits_node_removal(void);
+struct images operator_images(int vm); /* for `vm add` */
+void operator_drains(uint32_t node);   /* until it has booted */
 /* A command at h that meets the result of an agent that is about vm (-1: none) on its way to the journal. */
 void operator_together(struct host *h, int vm);
 void drive_answer(uint64_t request, int rc, const struct err *err, uint64_t op);

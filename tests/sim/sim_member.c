@@ -360,7 +360,8 @@ static void lose_voters(void)
     node_set lost = 0;
     char why[128];
 
-    if (sh == NULL || !lun_settled(why, sizeof why) || corosync_counts_removed_node(sh)) {
+    if (sh == NULL || !lun_settled(why, sizeof why) || corosync_counts_removed_node(sh) ||
+        operator_awaits_node_removal()) {
         return;
     }
     for (unsigned i = 0; i < sh->replica.st->ops; i++) {

@@ -22,10 +22,19 @@ struct host *operator_host(void)
     return NULL;
 }
 
+bool operator_awaits_node_removal(void)
+{
+    return sim.removal.request != 0 && sim.now < sim.removal.expires;
+}
+
 void operator_asks(struct host *h, struct event *e)
 {
     uint64_t request = ++sim.request;
 
+    if (e->kind == EV_CMD_NODE_REMOVE) {
+        sim.removal.request = request;
+        sim.removal.expires = sim.now + 10 * SECOND;
+    }
     snprintf(e->by, sizeof e->by, "root@%.20s#%llu", h->name, (unsigned long long)request);
     sim.stats.commands++;
     sim.stats.events++;
@@ -44,6 +53,7 @@ void drive_answer(uint64_t request, int rc, const struct err *err, uint64_t op)
     trace("answer %llu: %s%s%s, operation %llu", (unsigned long long)request, rc_key(rc), err ? ": " : "",
           err ? err->msg : "", (unsigned long long)op);
     sim.stats.commands_ok += rc == 0;
+    sim.removal.request = sim.removal.request == request ? 0 : sim.removal.request;
     if (rc == 0) {
         effect_answered(request);
     }
