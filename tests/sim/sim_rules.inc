@@ -238,6 +238,7 @@
 {"job-result: resume _ on node _ done, VM paused", true},
 {"deadline rejected: the scheduled retry is not needed, because the VM is no longer waiting for it", true},
 {"deadline rejected: the drain has already finished", true},
+{"deadline rejected: unknown kind of timer", true},
 {"deadline rejected: the timer for the node's grace period is obsolete, because clusterd on the node is running again", true},
 {"deadline rejected: the retry timer is obsolete, because fencing of the node is no longer waiting for a retry", true},
 {"deadline rejected: the timer is obsolete, because a coordinator was elected after it was set", true},
