@@ -1,5 +1,6 @@
 /* rights.js - what the user may do. clusterd enforces this; the page only hides what would be refused. */
 import {call} from "./clusterctl.js";
+import {hasQuorum} from "./state.js";
 
 const LEVELS = ["view", "operate", "admin"];
 
@@ -46,6 +47,12 @@ export function may(level, vms) {
 
     return vms.length === 0 ? test() : vms.every((vm) => test(vm));
 }
+
+/**
+ * Whether the cluster accepts the command now. Without quorum, it refuses every change but the one that forces quorum.
+ * @param {Command} command
+ */
+export const isAccepted = ({name, level}) => hasQuorum() || level === "view" || name === "quorum force";
 
 /** @param {Operation} op may be cancelled by an administrator, or by the operator who began it for a VM */
 export function mayCancel({vm, by}) {

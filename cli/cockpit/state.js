@@ -24,7 +24,12 @@ export const live = {
     error: null,
     /** @type {Date|null} when the last error began */
     seen: null,
+    /** Increases with every change. */
+    revision: 0,
 };
+
+/** Whether the node that serves the page has quorum. This is assumed until the first status arrives. */
+export const hasQuorum = () => live.cluster?.quorate ?? true;
 
 /** @type {Set<(change: Change) => void>} */
 const watchers = new Set();
@@ -61,6 +66,7 @@ function tell() {
 }
 
 function changed() {
+    live.revision++;
     if (!untold) {
         untold = nothing();
         requestAnimationFrame(tell);
