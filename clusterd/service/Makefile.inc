@@ -14,6 +14,7 @@ libservice_a_SOURCES = \
 	clusterd/service/plan.c clusterd/service/plan.h clusterd/service/plan_storage.c \
 	clusterd/service/plan_limits.c clusterd/service/plan_limits.h \
 	clusterd/service/problem.h \
+	clusterd/service/problem_list.c clusterd/service/problem_list.h \
 	clusterd/service/request.c clusterd/service/request.h clusterd/service/request_check.c \
 	clusterd/service/serve_alert.c \
 	clusterd/service/serve_arrival.c \

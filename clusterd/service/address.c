@@ -31,7 +31,7 @@ void view_put_cluster_floating_address(const struct view *v, struct json_object 
              r != NULL && r->error[0] == '\0' ? view_node_name(v, v->s->coordinator) : NULL);
 }
 
-void view_add_cluster_address_problem(const struct view *v, struct json_object *problems)
+void view_add_cluster_address_problem(const struct view *v, struct problems *problems)
 {
     const struct address_report *r = v->quorate ? address_current_report(v->s) : NULL;
     const struct node *n = state_node(v->s, v->s->coordinator);

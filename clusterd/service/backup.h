@@ -21,7 +21,7 @@ bool backup_is_good(const struct state *s, const struct vm *vm, uint32_t self, i
 
 /* The member "backup" of `vm show`, or NULL if the VM has neither a directory nor a request. */
 struct json_object *view_backup(const struct view *v, const struct vm *vm);
-void view_backup_problems(const struct view *v, struct json_object *list);
+void view_backup_problems(const struct view *v, struct problems *list);
 /* Converts a list of recovery points (core/vm/backup.h), which may be NULL. */
 struct json_object *view_backup_points(const char *list);
 

@@ -168,6 +168,7 @@ enum problem {
 #define X(name, code, severity) PROBLEM_##name,
     PROBLEMS(X)
 #undef X
+        PROBLEM_KINDS
 };
 
 #endif

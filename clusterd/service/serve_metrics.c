@@ -656,11 +656,12 @@ static void add_operation_metrics(struct families *f)
 
 static void add_cluster_wide_metrics(struct families *f)
 {
-    AUTO_JSON struct json_object *problems = view_problems(f->v);
+    struct problems *problems = view_problems(f->v);
     struct spare sp;
 
     add_gauge(f, "clusterd_problems", "Number of problems that clusterctl status reports.",
-              json_object_array_length(problems));
+              problems_count(problems));
+    problems_free(problems);
     add_gauge(f, "clusterd_high_availability_paused",
               "Whether high availability (automatic fencing and VM restarts) is paused.",
               f->v->s->disarm.index != 0);

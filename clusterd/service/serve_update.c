@@ -204,20 +204,20 @@ static int plan_host_update(struct planning *p, const struct world *w, struct js
 /* Appends the problems of `status` that would hinder the recovery from a failure during the update. */
 static void append_recovery_problems(const struct view *v, struct json_object *risks)
 {
-    static const char *const codes[] = {"no-fence-device",     "no-power-fence-device",
-                                        "fence-device-failed", "fence-device-unverified",
-                                        "no-watchdog",         "witness-unreachable"};
-    AUTO_JSON struct json_object *problems = view_problems(v);
+    static const bool hinders_recovery[PROBLEM_KINDS] = {
+        [PROBLEM_NO_FENCE_DEVICE] = true,     [PROBLEM_NO_POWER_FENCE_DEVICE] = true,
+        [PROBLEM_FENCE_DEVICE_FAILED] = true, [PROBLEM_FENCE_DEVICE_UNVERIFIED] = true,
+        [PROBLEM_NO_WATCHDOG] = true,         [PROBLEM_WITNESS_UNREACHABLE] = true};
+    struct problems *problems = view_problems(v);
 
-    for (size_t i = 0; i < list_length(problems); i++) {
-        struct json_object *problem = json_object_array_get_idx(problems, i);
+    for (size_t i = 0; i < problems_count(problems); i++) {
+        const struct problem_entry *problem = problems_at(problems, i);
 
-        for (size_t k = 0; k < sizeof codes / sizeof *codes; k++) {
-            if (strcmp(get_text(problem, "code"), codes[k]) == 0) {
-                append_text(risks, get_text(problem, "text"));
-            }
+        if (hinders_recovery[problem->kind]) {
+            append_json(risks, view_text(problem->text, strlen(problem->text)));
         }
     }
+    problems_free(problems);
 }
 
 /* Lists the risks of a further node failure while the largest of these hosts is out of service. */

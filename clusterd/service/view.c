@@ -146,6 +146,7 @@ struct json_object *view_cluster(const struct view *v)
 struct json_object *view_status_of(const struct view *v, struct json_object *vms)
 {
     struct json_object *o = json_object_new_object(), *ops = json_object_new_array();
+    struct problems *problems = view_problems(v);
 
     for (unsigned i = 0; i < v->s->ops; i++) {
         if (v->s->op[i].state < OPS_DONE) {
@@ -153,7 +154,8 @@ struct json_object *view_status_of(const struct view *v, struct json_object *vms
         }
     }
     view_put(o, "cluster", view_cluster(v));
-    view_put(o, "problems", view_problems(v));
+    view_put(o, "problems", problems_to_json(problems));
+    problems_free(problems);
     view_put(o, "nodes", view_nodes(v));
     view_put(o, "vms", vms);
     view_put(o, "volumes", view_volumes(v));

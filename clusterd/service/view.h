@@ -12,6 +12,8 @@
 #include "ports/ports.h"
 #include "shell/shell.h"
 
+struct problems;
+
 /* All that a view looks at, borrowed. */
 struct view {
     const struct state *s;

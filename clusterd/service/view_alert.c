@@ -53,7 +53,7 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
     return o;
 }
 
-void view_alert_problems(const struct view *v, struct json_object *list)
+void view_alert_problems(const struct view *v, struct problems *list)
 {
     char hint[NAME_SIZE + 80], missed[80] = "";
 

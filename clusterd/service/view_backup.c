@@ -227,7 +227,7 @@ struct json_object *view_backup(const struct view *v, const struct vm *vm)
     return o;
 }
 
-static void report_backup_problem(const struct vm *vm, struct json_object *list)
+static void report_backup_problem(const struct vm *vm, struct problems *list)
 {
     char hint[TEXT_SIZE], last[32] = "";
     bool has_one = view_local_time(vm->backup.done_ms, last);
@@ -248,7 +248,7 @@ static void report_backup_problem(const struct vm *vm, struct json_object *list)
                      has_one ? "its last backup is from " : "it has no backup yet", has_one ? last : "");
 }
 
-static void report_damaged_backups(const struct view *v, struct json_object *list)
+static void report_damaged_backups(const struct view *v, struct problems *list)
 {
     unsigned n = 0;
 
@@ -279,7 +279,7 @@ static const char *shortcomings_of(const struct vm *vm, enum problem code)
 }
 
 static void report_shortcomings(const struct view *v, enum problem code, const char *copy,
-                                struct json_object *list)
+                                struct problems *list)
 {
     char text[SHORTCOMINGS_SIZE], hint[SHORTCOMINGS_SIZE];
     unsigned n = 0;
@@ -301,7 +301,7 @@ static void report_shortcomings(const struct view *v, enum problem code, const c
     }
 }
 
-void view_backup_problems(const struct view *v, struct json_object *list)
+void view_backup_problems(const struct view *v, struct problems *list)
 {
     int64_t now_ms = realtime_ms();
     unsigned n = 0;

@@ -1,24 +1,20 @@
 /*
  * view_cause.h - groups the problems of `status` by their cause.
  *
- * A cause is an entry with an "id", and with an "impact" that counts all affected VMs. Its consequences
- * follow it in the list, and have that id as their "cause".
+ * A cause is an entry with an impact that counts all affected VMs. Its consequences follow it in the list.
  */
 #ifndef CLUSTERD_SERVICE_VIEW_CAUSE_H
 #define CLUSTERD_SERVICE_VIEW_CAUSE_H
 
 #include "service/view_impl.h"
 
-/* view_cause.c: returns the grouped list, the most severe first. Takes ownership of `problems`. */
-struct json_object *view_group_problems(const struct view *v, struct json_object *problems);
-/* Says that the list's last problem would not exist with more capacity, so absent nodes can be its cause. */
-void view_mark_capacity_problem(struct json_object *list);
+/* view_cause.c: finds or adds the causes, and sorts the list, the most severe first. */
+void view_group_problems(const struct view *v, struct problems *list);
 
 /* view_impact.c: each adds one problem for all of these nodes or volumes, and returns it. */
-struct json_object *view_report_down_nodes(const struct view *v, node_set nodes, struct json_object *list);
-struct json_object *view_report_isolated_nodes(const struct view *v, node_set nodes,
-                                               struct json_object *list);
-struct json_object *view_report_unreachable_volumes(const struct view *v, struct json_object *list);
+struct problem_entry *view_report_down_nodes(const struct view *v, node_set nodes, struct problems *list);
+struct problem_entry *view_report_isolated_nodes(const struct view *v, node_set nodes, struct problems *list);
+struct problem_entry *view_report_unreachable_volumes(const struct view *v, struct problems *list);
 /* Whether the VM is on these nodes, is down with them, or was displaced for their VMs. */
 bool view_vm_is_hit_by_nodes(const struct vm *vm, node_set nodes);
 /* These write what the failure costs, or nothing. */

@@ -48,7 +48,7 @@ void view_fence_caveat(const struct view *v, char *out, size_t size)
 }
 
 static void report_failing_fence_device(const struct view *v, const struct fence_device *f, node_set nodes,
-                                        struct json_object *problems)
+                                        struct problems *problems)
 {
     node_set unprotected = nodes & fence_nodes_unprotected_by_failures(v->s);
     const char *cause = "", *check = "the device's address, power and network";
@@ -76,7 +76,7 @@ static void report_failing_fence_device(const struct view *v, const struct fence
 }
 
 static void report_unverified_fence_device(const struct view *v, const struct fence_device *f, node_set nodes,
-                                           bool falsely_reported_off, struct json_object *problems)
+                                           bool falsely_reported_off, struct problems *problems)
 {
     bool failed = !falsely_reported_off && !fence_is_message(f->agent) && f->error[0] != '\0';
     char names[150], why[TEXT_SIZE], unused[200] = "", hint[400];
@@ -113,7 +113,7 @@ static void report_unverified_fence_device(const struct view *v, const struct fe
 }
 
 static void report_unregistered_paths(const struct view *v, const struct fence_device *f,
-                                      struct json_object *problems)
+                                      struct problems *problems)
 {
     node_set nodes = f->unrepaired & view_nodes_online(v->s);
     char names[150], hint[300];
@@ -138,7 +138,7 @@ static void report_unregistered_paths(const struct view *v, const struct fence_d
 
 /* The remedy keeps each node's key, so that its VMs can keep running. */
 static void report_fence_scsi_on_multipath(const struct view *v, const struct fence_device *f,
-                                           struct json_object *problems)
+                                           struct problems *problems)
 {
     g_autoptr(GString) nodes = NULL, plugs = NULL;
     g_autofree char *hint = NULL;
@@ -171,7 +171,7 @@ static void report_fence_scsi_on_multipath(const struct view *v, const struct fe
 }
 
 /* Reports unusable fence devices early, before a host is lost. */
-void view_report_fence_problems(const struct view *v, struct json_object *problems)
+void view_report_fence_problems(const struct view *v, struct problems *problems)
 {
     char hint[160];
 

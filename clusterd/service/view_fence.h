@@ -9,7 +9,7 @@
 
 /* Adds the members `verified` and `unverified` to a fence device's JSON document. */
 void view_put_fence_verification(const struct view *v, const struct fence_device *f, struct json_object *o);
-void view_report_fence_problems(const struct view *v, struct json_object *problems);
+void view_report_fence_problems(const struct view *v, struct problems *problems);
 /* Returns the nodes whose VMs would stay down after a crash, because fence devices are failing. */
 node_set view_nodes_with_unprotected_vms(const struct view *v);
 /* Writes a clause about these nodes for a statement of the failover capacity, or "". */

@@ -20,7 +20,7 @@ struct json_object *view_app_check(const struct view *v, const struct vm *vm)
     return o;
 }
 
-void view_app_check_problem(const struct view *v, const struct vm *vm, struct json_object *list)
+void view_app_check_problem(const struct view *v, const struct vm *vm, struct problems *list)
 {
     const char *excuse = app_check_why_no_action(v->s, vm);
     char hint[TEXT_SIZE];
@@ -34,7 +34,7 @@ void view_app_check_problem(const struct view *v, const struct vm *vm, struct js
                      excuse != NULL ? excuse : "");
 }
 
-static void put_stp_problem(const struct node *n, struct json_object *list)
+static void put_stp_problem(const struct node *n, struct problems *list)
 {
     char names[TEXT_SIZE];
 
@@ -48,8 +48,7 @@ static void put_stp_problem(const struct node *n, struct json_object *list)
         n->name, names, duration_text(n->uplinks.delay_ms).text);
 }
 
-static void put_mtu_problem(const struct view *v, const struct vm *vm, node_set small,
-                            struct json_object *list)
+static void put_mtu_problem(const struct view *v, const struct vm *vm, node_set small, struct problems *list)
 {
     const node_set own = small & vm_claim_set(vm), nodes = own != 0 ? own : small;
     char names[TEXT_SIZE], shortfall[TEXT_SIZE];
@@ -63,12 +62,12 @@ static void put_mtu_problem(const struct view *v, const struct vm *vm, node_set 
         view_names_text(v, nodes, names, sizeof names), shortfall);
 }
 
-static void put_mtu_problems(const struct view *v, struct json_object *list)
+static void put_mtu_problems(const struct view *v, struct problems *list)
 {
-    const size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    const size_t most = problems_count(list) + VM_PROBLEMS_MAX;
     const node_set online = view_nodes_online(v->s);
 
-    for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
+    for (unsigned i = 0; i < v->s->vms && problems_count(list) < most; i++) {
         const struct vm *vm = v->s->vm[i];
         node_set small =
             vm->wanted == WANT_RUNNING ? mtu_too_small_on(v->s, vm, online & place_possible(vm)) : 0;
@@ -79,7 +78,7 @@ static void put_mtu_problems(const struct view *v, struct json_object *list)
     }
 }
 
-void view_uplink_problems(const struct view *v, struct json_object *list)
+void view_uplink_problems(const struct view *v, struct problems *list)
 {
     put_mtu_problems(v, list);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {

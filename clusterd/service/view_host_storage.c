@@ -8,7 +8,7 @@
 
 /* ---- problems ---- */
 
-static void report_health(const struct view *v, struct json_object *list)
+static void report_health(const struct view *v, struct problems *list)
 {
     static const enum problem problems[STORAGE_HEALTH_FINDINGS] = {
         [STORAGE_STOPPED] = PROBLEM_STORAGE_STOPPED,
@@ -27,7 +27,7 @@ static void report_health(const struct view *v, struct json_object *list)
 }
 
 /* Only the host itself clears its flag. */
-static void report_remaining_noout(const struct view *v, struct json_object *list)
+static void report_remaining_noout(const struct view *v, struct problems *list)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
@@ -45,7 +45,7 @@ static void report_remaining_noout(const struct view *v, struct json_object *lis
     }
 }
 
-static void report_guest_luns(const struct view *v, struct json_object *list)
+static void report_guest_luns(const struct view *v, struct problems *list)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
@@ -57,7 +57,7 @@ static void report_guest_luns(const struct view *v, struct json_object *list)
     }
 }
 
-void view_storage_problems(const struct view *v, struct json_object *list)
+void view_storage_problems(const struct view *v, struct problems *list)
 {
     const struct node *server = storage_first_reporter(v->s, STORAGE_HAS_WITNESS);
 

@@ -4,7 +4,7 @@
 
 #include "service/view.h"
 
-void view_storage_problems(const struct view *v, struct json_object *list);
+void view_storage_problems(const struct view *v, struct problems *list);
 /* Writes a clause, beginning with "; ", if the storage might not survive the loss of so many nodes.
  * Otherwise writes "". */
 void view_storage_caveat(const struct view *v, unsigned losses, char *out, size_t size);

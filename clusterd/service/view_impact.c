@@ -12,11 +12,6 @@
 
 #define LONG_TEXT_SIZE 900
 
-static struct json_object *last_of(struct json_object *list)
-{
-    return json_object_array_get_idx(list, list_length(list) - 1);
-}
-
 /* ---- nodes ---- */
 
 /* Returns the zone that consists of exactly these nodes, or NULL. */
@@ -78,7 +73,7 @@ static bool waits_for_operator(const struct state *s, const struct node *n)
            (!fence_node_has_verified_level(s, n->id) || n->fence_tries > 0);
 }
 
-struct json_object *view_report_down_nodes(const struct view *v, node_set nodes, struct json_object *list)
+struct problem_entry *view_report_down_nodes(const struct view *v, node_set nodes, struct problems *list)
 {
     const char *zone = zone_of_exactly(v->s, nodes);
     node_set off[OFF_WAYS] = {0}, stuck = 0, pending = 0;
@@ -110,12 +105,11 @@ struct json_object *view_report_down_nodes(const struct view *v, node_set nodes,
     } else {
         text_copy(hint, sizeof hint, "check the power and network of these hosts, and power them on");
     }
-    view_put_problem(list, zone != NULL ? PROBLEM_ZONE_DOWN : PROBLEM_NODES_DOWN,
-                     zone != NULL ? zone : v->cluster, hint, "%s", text);
-    return last_of(list);
+    return view_put_problem(list, zone != NULL ? PROBLEM_ZONE_DOWN : PROBLEM_NODES_DOWN,
+                            zone != NULL ? zone : v->cluster, hint, "%s", text);
 }
 
-struct json_object *view_report_isolated_nodes(const struct view *v, node_set nodes, struct json_object *list)
+struct problem_entry *view_report_isolated_nodes(const struct view *v, node_set nodes, struct problems *list)
 {
     const char *zone = zone_of_exactly(v->s, nodes);
     char text[LONG_TEXT_SIZE], hint[TEXT_SIZE], selection[TEXT_SIZE], outlook[TEXT_SIZE];
@@ -130,9 +124,8 @@ struct json_object *view_report_isolated_nodes(const struct view *v, node_set no
         "repair the network between the hosts. Only if users cannot reach those VMs, power their hosts off, "
         "although VMs that do not fit here then stay down: clusterctl node fence %s",
         select_nodes(v->s, nodes, selection));
-    view_put_problem(list, PROBLEM_NODES_ISOLATED, zone != NULL ? zone : v->cluster, hint, "%s; %s", text,
-                     outlook);
-    return last_of(list);
+    return view_put_problem(list, PROBLEM_NODES_ISOLATED, zone != NULL ? zone : v->cluster, hint, "%s; %s",
+                            text, outlook);
 }
 
 /* ---- their VMs ---- */
@@ -229,7 +222,7 @@ void view_describe_node_impact(const struct view *v, node_set nodes, char out[TE
 
 /* ---- volumes ---- */
 
-struct json_object *view_report_unreachable_volumes(const struct view *v, struct json_object *list)
+struct problem_entry *view_report_unreachable_volumes(const struct view *v, struct problems *list)
 {
     char names[TEXT_SIZE] = "", hint[TEXT_SIZE] = "";
     unsigned count = 0;
@@ -247,7 +240,6 @@ struct json_object *view_report_unreachable_volumes(const struct view *v, struct
             }
         }
     }
-    view_put_problem(list, PROBLEM_VOLUMES_LOST, v->cluster, hint, "no node has access to %u volumes: %s",
-                     count, names);
-    return last_of(list);
+    return view_put_problem(list, PROBLEM_VOLUMES_LOST, v->cluster, hint,
+                            "no node has access to %u volumes: %s", count, names);
 }

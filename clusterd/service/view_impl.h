@@ -8,7 +8,7 @@
 #include "common/units.h"
 #include "core/explain/explain.h"
 #include "core/explain/incident.h"
-#include "service/problem.h"
+#include "service/problem_list.h"
 #include "service/view.h"
 
 #define VM_PROBLEMS_MAX 50 /* then they are counted: the reasons of thousands take long, and say the same */
@@ -34,12 +34,8 @@ struct json_object *view_node_names(const struct view *v, node_set set);
 node_set volume_missing(const struct state *s, const struct volume *vol);
 /* "node1, node2" of a set. Returns out. */
 const char *view_names_text(const struct view *v, node_set set, char *out, size_t size);
-enum severity view_problem_severity(struct json_object *problem);
 /* Writes a text such as "33 medium, 23 low". Returns out. */
 const char *view_count_by_priority(const unsigned count[PRIO_HIGH + 1], char out[TEXT_SIZE]);
-/* Adds a problem to their list. about: the object's name; hint may be NULL. */
-void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
-                      const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
 /* A disk of the VM lies there. */
 bool view_is_on_volume(const struct state *s, const struct vm *vm, const struct volume *vol);
@@ -58,11 +54,11 @@ bool view_member_can_vote(const struct view *v, const struct journal_peer_status
 /* Returns how many of the present votes can be lost without loss of quorum. */
 unsigned view_spare_votes(const struct view *v, const struct journal_status *j);
 
-/* view_problem.c: all that is wrong, as a list. */
-struct json_object *view_problems(const struct view *v);
+/* view_problem.c: all that is wrong, grouped by cause. The caller frees the list. */
+struct problems *view_problems(const struct view *v);
 
 /* view_problem_node.c */
-void view_node_problems(const struct view *v, struct json_object *list);
+void view_node_problems(const struct view *v, struct problems *list);
 /* Says whether and when an isolated node is fenced. */
 void view_describe_isolation(const struct view *v, const struct node *n, char out[TEXT_SIZE]);
 /* A blocker for each of these nodes that has not joined since a cold start. */
@@ -70,13 +66,13 @@ void view_explain_awaited(const struct view *v, node_set nodes, const struct exp
 
 /* view_stall.c: operations without progress, as problems and as their number; and of a cancelled operation,
  * what it still waits for. */
-void view_stall_problems(const struct view *v, struct json_object *list);
+void view_stall_problems(const struct view *v, struct problems *list);
 unsigned view_stalls(const struct view *v);
 void view_put_cancelling(const struct view *v, const struct op *op, struct json_object *o);
 
 /* view_update.c: how far a rolling update is, and with `full` its drains and migrations. */
 void view_update(const struct view *v, const struct op *op, struct json_object *o, bool full);
-void view_update_problem(const struct view *v, struct json_object *list);
+void view_update_problem(const struct view *v, struct problems *list);
 /* view_drill.c: the results of the current or last drill. */
 struct json_object *view_drill(const struct view *v, const struct op *op);
 
@@ -84,12 +80,12 @@ struct json_object *view_drill(const struct view *v, const struct op *op);
 void view_shutdown(const struct view *v, const struct op *op, struct json_object *o);
 /* The same for a host whose state may lack the operation. */
 struct json_object *view_shutdown_of_host(const struct view *v);
-void view_shutdown_problems(const struct view *v, struct json_object *list);
+void view_shutdown_problems(const struct view *v, struct problems *list);
 
 /* view_alert.c */
-void view_alert_problems(const struct view *v, struct json_object *list);
+void view_alert_problems(const struct view *v, struct problems *list);
 /* view_site.c */
-void view_replica_problems(const struct view *v, struct json_object *list);
+void view_replica_problems(const struct view *v, struct problems *list);
 
 /* view_outage.c: what a total loss of the cluster network would do, as a list of groups of nodes. */
 struct json_object *view_network_outage(const struct view *v, const struct wiring *wiring);
@@ -113,7 +109,7 @@ node_set view_far_from_witness(const struct view *v);
  * nothing, or there is one. */
 unsigned view_witness_advice(const struct view *v, char *text, size_t size, char *hint, size_t hint_size);
 /* Reports that a member is missing, so that one more failure would cost quorum. */
-void view_spare_vote_problem(const struct view *v, struct json_object *list);
+void view_spare_vote_problem(const struct view *v, struct problems *list);
 /* A11: a half of the votes suffices, for corosync-qnetd chooses one. */
 bool view_half_goes_on(const struct view *v);
 /* view_spare.c: whether it can be said how many nodes may be lost; the same as members of the cluster; and
@@ -121,11 +117,11 @@ bool view_half_goes_on(const struct view *v);
 bool view_spare(const struct view *v, struct spare *sp);
 unsigned view_spare_nodes(const struct view *v, const struct spare *sp); /* also limited by the storage */
 void view_put_spare(const struct view *v, const struct journal_status *j, struct json_object *o);
-void view_room_problem(const struct view *v, struct json_object *list);
-void view_spare_zone_problem(const struct view *v, struct json_object *list);
-void view_spare_problem(const struct view *v, struct json_object *list);
+void view_room_problem(const struct view *v, struct problems *list);
+void view_spare_zone_problem(const struct view *v, struct problems *list);
+void view_spare_problem(const struct view *v, struct problems *list);
 /* Reports the VMs that could not restart on another node, or only with an empty drive. */
-void view_restart_problems(const struct view *v, struct json_object *list);
+void view_restart_problems(const struct view *v, struct problems *list);
 
 /* view_together.c: of VMs that move together, who they are; and with `full` how far each is. */
 void view_together(const struct view *v, const struct op *op, struct json_object *o, bool full);
@@ -138,13 +134,13 @@ bool view_disk_locks_proven(const struct state *s, node_set nodes);
 bool view_volume_is_unreachable(const struct state *s, const struct volume *vol);
 /* Whether a VM that has a disk on the volume is paused against its desired state while the volume is full. */
 bool view_vm_is_paused_by_full_volume(const struct vm *vm, const struct volume *vol);
-void view_vm_problems(const struct view *v, struct json_object *problems);
-void view_volume_problems(const struct view *v, struct json_object *list);
+void view_vm_problems(const struct view *v, struct problems *problems);
+void view_volume_problems(const struct view *v, struct problems *list);
 /* If the node's stalled VMs can leave only by fencing, and something prevents that, returns true with the
  * reason. Always writes the hint for a loss of storage on the node. */
 bool view_storage_loss_hint(const struct view *v, const struct node *n, bool is_long, char why[TEXT_SIZE],
                             char hint[TEXT_SIZE]);
-void view_lun_problems(const struct view *v, struct json_object *list);
+void view_lun_problems(const struct view *v, struct problems *list);
 
 /* view_problem_rules.c */
 struct rule_violation {
@@ -153,10 +149,10 @@ struct rule_violation {
 /* Returns false if the rule holds, or will hold once the current migrations have finished. Must not be called
  * between core_waits_new() and core_waits_free(). */
 bool view_find_rule_violation(const struct state *s, const struct rule *r, struct rule_violation *out);
-void view_rule_problems(const struct view *v, struct json_object *list);
+void view_rule_problems(const struct view *v, struct problems *list);
 
 /* view_problem_images.c */
-void view_image_problems(const struct view *v, struct json_object *list);
+void view_image_problems(const struct view *v, struct problems *list);
 /* D10: it is wanted running, and its images are why it does not. */
 bool view_start_is_refused(const struct vm *vm);
 /* D11: what its nodes lack is a deleted image, not a file of some hosts. */
@@ -164,9 +160,9 @@ bool view_image_is_deleted(const struct vm *vm);
 
 /* view_guest.c */
 struct json_object *view_app_check(const struct view *v, const struct vm *vm);
-void view_app_check_problem(const struct view *v, const struct vm *vm, struct json_object *list);
-void view_disk_owner_problems(const struct view *v, struct json_object *list);
-void view_uplink_problems(const struct view *v, struct json_object *list);
+void view_app_check_problem(const struct view *v, const struct vm *vm, struct problems *list);
+void view_disk_owner_problems(const struct view *v, struct problems *list);
+void view_uplink_problems(const struct view *v, struct problems *list);
 /* Returns true if the volume's image locks were verified in both directions between all pairs of these nodes
  * (C5, C7). */
 bool volume_locks_verified(const struct volume *vol, node_set online);

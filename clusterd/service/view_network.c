@@ -69,7 +69,7 @@ struct json_object *view_vlans(const struct view *v)
     return list;
 }
 
-static void report_vlan_problems(const struct view *v, struct json_object *problems)
+static void report_vlan_problems(const struct view *v, struct problems *problems)
 {
     char names[512];
 
@@ -123,7 +123,7 @@ static void describe_network_risks(uint32_t roles, char out[TEXT_SIZE])
     }
 }
 
-void view_report_network_problems(const struct view *v, struct json_object *problems)
+void view_report_network_problems(const struct view *v, struct problems *problems)
 {
     char names[512], text[TEXT_SIZE], hint[SUBNET_SIZE + 120];
 

@@ -24,7 +24,7 @@
 
 /* Reports that this node cannot write its event history. This is the first sign of a full disk, because
  * the journal has reserved space. */
-static void report_unwritable_history(const struct view *v, struct json_object *problems)
+static void report_unwritable_history(const struct view *v, struct problems *problems)
 {
     const char *why = v->shell != NULL ? shell_trail_error(v->shell) : NULL;
 
@@ -38,7 +38,7 @@ static void report_unwritable_history(const struct view *v, struct json_object *
 
 /* Reports that the witness is slow or unusable from this node. Each node accesses the witness separately,
  * so other nodes might not be affected (A12). */
-static void report_local_witness_access_problem(const struct view *v, struct json_object *problems)
+static void report_local_witness_access_problem(const struct view *v, struct problems *problems)
 {
     static const char move_hint[] =
         "check the witness storage; to move the witness: clusterctl quorum witness "
@@ -71,7 +71,7 @@ static void report_local_witness_access_problem(const struct view *v, struct jso
 }
 
 /* Reports other nodes that are not writing to the witness (A12). */
-static void report_peers_not_reaching_witness(const struct view *v, struct json_object *problems)
+static void report_peers_not_reaching_witness(const struct view *v, struct problems *problems)
 {
     node_set far = view_far_from_witness(v);
     char names[400];
@@ -86,7 +86,7 @@ static void report_peers_not_reaching_witness(const struct view *v, struct json_
 }
 
 /* Warns about a two-node cluster without a witness, before one of the hosts fails. */
-static void report_two_nodes_without_witness(const struct view *v, struct json_object *problems)
+static void report_two_nodes_without_witness(const struct view *v, struct problems *problems)
 {
     char text[200], hint[NAME_SIZE + 64];
 
@@ -98,7 +98,7 @@ static void report_two_nodes_without_witness(const struct view *v, struct json_o
 
 /* Reports that corosync takes too long to detect a failed node. Its default timeouts grow with the number
  * of nodes (S2, L1). */
-static void report_slow_failure_detection(const struct view *v, struct json_object *problems)
+static void report_slow_failure_detection(const struct view *v, struct problems *problems)
 {
     uint32_t ms = v->shell != NULL ? shell_slow_ring_ms(v->shell) : 0;
 
@@ -113,7 +113,7 @@ static void report_slow_failure_detection(const struct view *v, struct json_obje
 }
 
 /* Reports that this node is stopping or pausing its VMs for lack of quorum (S2, W5). */
-static void report_self_fencing(const struct view *v, struct json_object *problems)
+static void report_self_fencing(const struct view *v, struct problems *problems)
 {
     const char *what = v->shell != NULL && !v->quorate ? shell_vms_end(v->shell) : NULL;
 
@@ -127,7 +127,7 @@ static void report_self_fencing(const struct view *v, struct json_object *proble
 }
 
 /* Reports nodes that cannot honor no_quorum=reset, because they have no trusted watchdog (W5). */
-static void report_nodes_without_watchdog(const struct view *v, struct json_object *problems)
+static void report_nodes_without_watchdog(const struct view *v, struct problems *problems)
 {
     node_set without = 0;
     char names[400];
@@ -149,7 +149,7 @@ static void report_nodes_without_watchdog(const struct view *v, struct json_obje
 
 /* Reports an unsafe corosync quorum setting. An existing cluster keeps working, because it counts its own
  * votes (A10). */
-static void report_unsafe_quorum_setting(const struct view *v, struct json_object *problems)
+static void report_unsafe_quorum_setting(const struct view *v, struct problems *problems)
 {
     const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
 
@@ -162,7 +162,7 @@ static void report_unsafe_quorum_setting(const struct view *v, struct json_objec
     }
 }
 
-static void report_large_packets(const struct view *v, struct json_object *problems)
+static void report_large_packets(const struct view *v, struct problems *problems)
 {
     const struct packet_problems *p = v->shell != NULL ? shell_packet_problems(v->shell) : NULL;
 
@@ -175,7 +175,7 @@ static void report_large_packets(const struct view *v, struct json_object *probl
     }
 }
 
-static void report_cluster_shutdown(const struct view *v, struct json_object *problems, const char *since)
+static void report_cluster_shutdown(const struct view *v, struct problems *problems, const char *since)
 {
     const struct shutdown *sd = &v->s->shutdown;
     char hint[TEXT_SIZE] = "the VMs start automatically when the hosts boot again";
@@ -190,7 +190,7 @@ static void report_cluster_shutdown(const struct view *v, struct json_object *pr
 }
 
 /* Reports that high availability is paused (N4). */
-static void report_disarmed_cluster(const struct view *v, struct json_object *problems)
+static void report_disarmed_cluster(const struct view *v, struct problems *problems)
 {
     const struct disarm *p = &v->s->disarm;
     char until[32] = "", since[32] = "?";
@@ -213,7 +213,7 @@ static void report_disarmed_cluster(const struct view *v, struct json_object *pr
 }
 
 /* Reports nodes whose older version keeps the feature level from rising, or keeps them from joining (A13). */
-static void report_mixed_versions(const struct view *v, struct json_object *problems)
+static void report_mixed_versions(const struct view *v, struct problems *problems)
 {
     node_set old = 0, outdated = upgrade_outdated_nodes(v->s);
     unsigned newest = v->s->level;
@@ -245,7 +245,7 @@ static void report_mixed_versions(const struct view *v, struct json_object *prob
     }
 }
 
-static void report_announced_defaults(const struct view *v, struct json_object *problems)
+static void report_announced_defaults(const struct view *v, struct problems *problems)
 {
     char values[TEXT_SIZE], hint[TEXT_SIZE], due[32] = "?";
 
@@ -261,7 +261,7 @@ static void report_announced_defaults(const struct view *v, struct json_object *
 }
 
 /* Reports each group of hosts with the same UUID once. */
-static void report_duplicate_host_uuids(const struct view *v, struct json_object *problems)
+static void report_duplicate_host_uuids(const struct view *v, struct problems *problems)
 {
     node_set left = view_nodes_online(v->s);
     char names[400];
@@ -284,7 +284,7 @@ static void report_duplicate_host_uuids(const struct view *v, struct json_object
 
 /* Reports daemons that are reachable but cannot join. The state may show such a node as offline, or not at
  * all. */
-static void report_nodes_unable_to_join(const struct view *v, struct json_object *problems)
+static void report_nodes_unable_to_join(const struct view *v, struct problems *problems)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
@@ -341,7 +341,7 @@ static void describe_fate_of_this_side(const struct view *v, char out[TEXT_SIZE]
     }
 }
 
-static void report_no_quorum(const struct view *v, struct json_object *problems)
+static void report_no_quorum(const struct view *v, struct problems *problems)
 {
     char names[400], fate[TEXT_SIZE], cold_start[COLD_START_TEXT_SIZE];
     char hint[COLD_START_TEXT_SIZE] = "to see the votes: clusterctl quorum";
@@ -375,9 +375,9 @@ static void report_no_quorum(const struct view *v, struct json_object *problems)
         v->problem, view_who_answers(v, names), fate);
 }
 
-struct json_object *view_problems(const struct view *v)
+struct problems *view_problems(const struct view *v)
 {
-    struct json_object *list = json_object_new_array();
+    struct problems *list = problems_new();
 
     if (!v->quorate && v->s->term == 0) { /* this node has never been in a cluster */
         const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
@@ -444,5 +444,6 @@ struct json_object *view_problems(const struct view *v)
     view_vm_problems(v, list);
     view_restart_problems(v, list);
     view_rule_problems(v, list);
-    return view_group_problems(v, list);
+    view_group_problems(v, list);
+    return list;
 }

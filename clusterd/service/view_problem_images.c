@@ -33,7 +33,7 @@ bool view_image_is_deleted(const struct vm *vm)
     return find_deleted_image(vm, &entry);
 }
 
-static void report_deleted_image(const struct vm *vm, struct json_object *problems)
+static void report_deleted_image(const struct vm *vm, struct problems *problems)
 {
     char hint[2 * NAME_SIZE + 256];
     struct image_entry entry;
@@ -51,7 +51,7 @@ static void report_deleted_image(const struct vm *vm, struct json_object *proble
 }
 
 static void report_vm_running_from_deleted_image(const struct view *v, const struct vm *vm,
-                                                 struct json_object *problems)
+                                                 struct problems *problems)
 {
     char why[TEXT_SIZE], core_hint[TEXT_SIZE], hint[4 * TEXT_SIZE];
     struct image_entry lost;
@@ -83,7 +83,7 @@ static const struct vm *vm_using_disk(const struct state *s, const char *path)
 
 /* Reports an overlay image that is invalid because this VM writes to its backing file. Does so only while
  * the VM runs, because otherwise no node would notice when the operator deletes the overlay. */
-static void report_invalid_overlay(const struct view *v, const struct vm *vm, struct json_object *problems)
+static void report_invalid_overlay(const struct view *v, const struct vm *vm, struct problems *problems)
 {
     const char *at = vm->claims != 0 ? vm->images.record : NULL;
     char hint[IMAGE_PATH_SIZE + 2 * NAME_SIZE + 100];
@@ -115,7 +115,7 @@ static void report_invalid_overlay(const struct view *v, const struct vm *vm, st
     }
 }
 
-static void report_unfinished_revert(const struct vm *vm, struct json_object *list)
+static void report_unfinished_revert(const struct vm *vm, struct problems *list)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
@@ -126,9 +126,9 @@ static void report_unfinished_revert(const struct vm *vm, struct json_object *li
     }
 }
 
-void view_image_problems(const struct view *v, struct json_object *list)
+void view_image_problems(const struct view *v, struct problems *list)
 {
-    size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    size_t most = problems_count(list) + VM_PROBLEMS_MAX;
     char hint[2 * NAME_SIZE + 192];
 
     for (unsigned i = 0; i < v->s->vms; i++) {
@@ -147,7 +147,7 @@ void view_image_problems(const struct view *v, struct json_object *list)
                 vm->name, vm->name);
             view_put_problem(list, PROBLEM_VM_IMAGE_OUTDATED, vm->name, hint,
                              "VM '%s' is not started automatically: %s", vm->name, vm->images.refusal);
-        } else if (json_object_array_length(list) < most) {
+        } else if (problems_count(list) < most) {
             report_invalid_overlay(v, vm, list);
         }
     }

@@ -82,7 +82,7 @@ static void describe_effect(const struct view *v, const struct vm *vm, const str
 }
 
 static void report_failed_lun(const struct view *v, const struct vm *vm, const struct vm_lun *lun,
-                              enum problem problem, struct json_object *list)
+                              enum problem problem, struct problems *list)
 {
     char nodes[NAMES_SIZE], name[TEXT_SIZE], since[32] = "?", effect[TEXT_SIZE], hint[TEXT_SIZE];
 
@@ -93,7 +93,7 @@ static void report_failed_lun(const struct view *v, const struct vm *vm, const s
                      lun_text(lun->disk, lun, name), since, lun->error != NULL ? lun->error : "?", effect);
 }
 
-static void report_failed_luns(const struct view *v, enum problem problem, struct json_object *list)
+static void report_failed_luns(const struct view *v, enum problem problem, struct problems *list)
 {
     unsigned count = 0;
 
@@ -140,7 +140,7 @@ static bool is_missed_by_fencing(const struct state *s, const struct vm *vm, con
 }
 
 static void report_unfenced_disk(const struct view *v, const struct vm *vm, const char *disk, uint32_t node,
-                                 unsigned others, struct json_object *list)
+                                 unsigned others, struct problems *list)
 {
     const struct vm_lun *lun = vm_lun(vm, disk);
     const char *wwns = lun != NULL ? lun->names : vm_volume(v->s, disk)->luns;
@@ -162,7 +162,7 @@ static void report_unfenced_disk(const struct view *v, const struct vm *vm, cons
         count_power_fences(v->s, node) != 0 ? "powered off" : "confirmed to be off", more);
 }
 
-static void report_unfenced_disks(const struct view *v, struct json_object *list)
+static void report_unfenced_disks(const struct view *v, struct problems *list)
 {
     const node_set nodes = nodes_relying_on_disk_fencing(v->s);
     const struct vm *first = NULL;
@@ -185,7 +185,7 @@ static void report_unfenced_disks(const struct view *v, struct json_object *list
     }
 }
 
-void view_lun_problems(const struct view *v, struct json_object *list)
+void view_lun_problems(const struct view *v, struct problems *list)
 {
     report_failed_luns(v, PROBLEM_LUN_LOST, list);
     report_failed_luns(v, PROBLEM_LUN_UNREACHABLE, list);

@@ -32,7 +32,7 @@ static const char *waiting_vms_text(unsigned vm_count, char out[32])
 }
 
 /* Reports a lost node: the state of its fencing, and how many VMs are waiting for it (S3). */
-static void report_lost_node(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_lost_node(const struct view *v, const struct node *n, struct problems *problems)
 {
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
     /* Keep showing the last fencing error while the next attempt runs, which can take long. */
@@ -84,7 +84,7 @@ static void report_lost_node(const struct view *v, const struct node *n, struct 
                      wait, waiting_vms_text(waiting, vms));
 }
 
-static void report_exhausted_node(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_exhausted_node(const struct view *v, const struct node *n, struct problems *problems)
 {
     if ((v->world.starved & NODE_BIT(n->id)) != 0) {
         view_put_problem(
@@ -103,7 +103,7 @@ static void report_exhausted_node(const struct view *v, const struct node *n, st
 }
 
 /* Reports a node that was lost repeatedly, in addition to any problem with its current state. */
-static void report_unstable_node(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_unstable_node(const struct view *v, const struct node *n, struct problems *problems)
 {
     char hint[300];
 
@@ -118,8 +118,7 @@ static void report_unstable_node(const struct view *v, const struct node *n, str
 }
 
 /* Reports an unresponsive libvirtd, with the node's own diagnosis (N6). */
-static void report_unresponsive_libvirt(const struct view *v, const struct node *n,
-                                        struct json_object *problems)
+static void report_unresponsive_libvirt(const struct view *v, const struct node *n, struct problems *problems)
 {
     char outlook[TEXT_SIZE] = "the node is not fenced", hint[300];
 
@@ -143,7 +142,7 @@ static struct journal_disk disk_of(const struct view *v, const struct node *n)
     return v->journal != NULL ? journal_disk_of(v->journal, n->id) : (struct journal_disk){0};
 }
 
-static void report_slow_disk(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_slow_disk(const struct view *v, const struct node *n, struct problems *problems)
 {
     bool delays_all = journal_majority_write_ms(v->journal, 0) != 0;
     char hint[300];
@@ -157,7 +156,7 @@ static void report_slow_disk(const struct view *v, const struct node *n, struct 
                                 : "the node gets VMs only if no other node can run them");
 }
 
-static void report_silent_daemon(const struct node *n, struct json_object *problems)
+static void report_silent_daemon(const struct node *n, struct problems *problems)
 {
     view_put_problem(problems, PROBLEM_DAEMON_SILENT, n->name,
                      CHECK_DISK_HINT " and its load, then run there: systemctl status clusterd",
@@ -167,7 +166,7 @@ static void report_silent_daemon(const struct node *n, struct json_object *probl
 }
 
 /* Reports a node that is reachable but unhealthy. */
-static void report_unhealthy_node(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_unhealthy_node(const struct view *v, const struct node *n, struct problems *problems)
 {
     node_set bit = NODE_BIT(n->id);
     enum problem problem = PROBLEM_NODE_UNRESPONSIVE;
@@ -204,7 +203,7 @@ static void report_unhealthy_node(const struct view *v, const struct node *n, st
 }
 
 /* Reports a node whose clusterd was stopped deliberately, and whose corosync has stopped since (N2). */
-static void report_shut_down_node(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_shut_down_node(const struct view *v, const struct node *n, struct problems *problems)
 {
     int64_t gone = v->shell != NULL ? shell_gone_ms(v->shell, n->id) : 0;
     unsigned vms = view_vms_on(v->s, n->id);
@@ -223,7 +222,7 @@ static void report_shut_down_node(const struct view *v, const struct node *n, st
 }
 
 /* Reports an evicted node that has returned without rebooting (A16). */
-static void report_evicted_node(const struct node *n, struct json_object *problems)
+static void report_evicted_node(const struct node *n, struct problems *problems)
 {
     view_put_problem(
         problems, PROBLEM_NODE_EVICTED, n->name,
@@ -234,7 +233,7 @@ static void report_evicted_node(const struct node *n, struct json_object *proble
 }
 
 /* Reports an incomplete drain. Stopped VMs count too, if the drain could not assign them to another node. */
-static void report_incomplete_drain(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_incomplete_drain(const struct view *v, const struct node *n, struct problems *problems)
 {
     unsigned left = 0;
     char hint[300];
@@ -258,8 +257,7 @@ static void report_incomplete_drain(const struct view *v, const struct node *n, 
 /* Reports a node that cannot finish joining, because node `fencing_node` might still be running a fence agent
  * against it (N1). */
 static void report_join_blocked_by_fence_attempt(const struct state *s, const struct node *n,
-                                                 const struct node *fencing_node,
-                                                 struct json_object *problems)
+                                                 const struct node *fencing_node, struct problems *problems)
 {
     bool lost = fencing_node->state == NODE_UNCLEAN;
     char hint[300];
@@ -300,7 +298,7 @@ static void format_join_deadline_and_hint(const struct view *v, const struct nod
 }
 
 static void report_node_absent_since_cluster_start(const struct view *v, const struct node *n,
-                                                   struct json_object *problems)
+                                                   struct problems *problems)
 {
     char until[64], hint[200], vms[32];
 
@@ -357,7 +355,7 @@ void view_describe_isolation(const struct view *v, const struct node *n, char ou
 }
 
 /* Reports a node that is not fenced yet, because its VMs are probably running (K8). */
-static void report_isolated_node(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_isolated_node(const struct view *v, const struct node *n, struct problems *problems)
 {
     char hint[300], outlook[TEXT_SIZE];
 
@@ -376,7 +374,7 @@ static void report_isolated_node(const struct view *v, const struct node *n, str
 
 /* Reports a node whose outdated corosync.conf delays the addition of a new node (A9). */
 static void report_node_blocking_node_add(const struct view *v, const struct node *n,
-                                          struct json_object *problems)
+                                          struct problems *problems)
 {
     char hint[300];
 
@@ -413,7 +411,7 @@ static const struct volume *find_volume_not_covered_by_fencing(const struct stat
 
 /* Reports nodes that are fenced from their disks, and nodes whose disk fencing does not cover all volumes
  * (D7). */
-static void report_disk_fencing_problems(const struct view *v, struct json_object *problems)
+static void report_disk_fencing_problems(const struct view *v, struct problems *problems)
 {
     const struct volume *open = NULL;
     node_set nodes = 0;
@@ -451,7 +449,7 @@ static void report_disk_fencing_problems(const struct view *v, struct json_objec
 
 /* Reports a node's TLS or certificate problem. Certificates are renewed years before they expire, so the
  * operator has time to fix a failed renewal. */
-static void report_certificate_problem(const struct node *n, struct json_object *problems)
+static void report_certificate_problem(const struct node *n, struct problems *problems)
 {
     view_put_problem(
         problems, PROBLEM_BAD_CERTIFICATE, n->name,
@@ -462,7 +460,7 @@ static void report_certificate_problem(const struct node *n, struct json_object 
 }
 
 /* Reports the nodes to which this node cannot live-migrate (core/node/routes.h). */
-static void report_closed_routes(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_closed_routes(const struct view *v, const struct node *n, struct problems *problems)
 {
     const struct routes *r = &n->routes;
     node_set closed = r->closed & view_nodes_online(v->s);
@@ -479,7 +477,7 @@ static void report_closed_routes(const struct view *v, const struct node *n, str
         view_names_text(v, closed, names, sizeof names), r->why[0] != '\0' ? ": " : "", r->why);
 }
 
-static void report_fenced_node(const struct node *n, struct json_object *problems)
+static void report_fenced_node(const struct node *n, struct problems *problems)
 {
     enum off_by by = n->failure.lasts ? n->failure.by : OFF_BY_NOTHING;
     char hint[200], since[32] = "";
@@ -492,7 +490,7 @@ static void report_fenced_node(const struct node *n, struct json_object *problem
 }
 
 /* Reports a wake-up that continues although an attempt has failed or the boot is overdue. */
-static void report_doubtful_wake(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_doubtful_wake(const struct view *v, const struct node *n, struct problems *problems)
 {
     const struct op *o = state_op(v->s, n->op);
     char since[32] = "?", why[TEXT_SIZE];
@@ -508,7 +506,7 @@ static void report_doubtful_wake(const struct view *v, const struct node *n, str
                      o->error[0] != '\0' ? o->error : why);
 }
 
-static void report_failed_start_test(const struct view *v, const struct node *n, struct json_object *problems)
+static void report_failed_start_test(const struct view *v, const struct node *n, struct problems *problems)
 {
     const struct vm *first = NULL;
     unsigned count = 0;
@@ -536,7 +534,7 @@ static void report_failed_start_test(const struct view *v, const struct node *n,
 /* Reports the node's problems that can occur alongside its main one: it delays a `node add`, was evicted,
  * was lost repeatedly, has a bad certificate, or cannot start VMs. */
 static void report_additional_node_problems(const struct view *v, const struct node *n,
-                                            struct json_object *problems)
+                                            struct problems *problems)
 {
     node_set bit = NODE_BIT(n->id);
 
@@ -564,7 +562,7 @@ static void report_additional_node_problems(const struct view *v, const struct n
 
 /* Reports the most serious reason, if any, why the node is not fully in service. */
 static void report_most_serious_node_problem(const struct view *v, const struct node *n,
-                                             struct json_object *problems)
+                                             struct problems *problems)
 {
     node_set bit = NODE_BIT(n->id);
     char vms[32];
@@ -619,7 +617,7 @@ static void report_most_serious_node_problem(const struct view *v, const struct 
 
 /* Reports the problems that can affect several nodes. Each is reported once, with the names of the
  * affected nodes. */
-static void report_overcommit_and_missing_fencing(const struct view *v, struct json_object *problems)
+static void report_overcommit_and_missing_fencing(const struct view *v, struct problems *problems)
 {
     node_set unfenced = 0, full = 0;
     char names[400];
@@ -650,7 +648,7 @@ static void report_overcommit_and_missing_fencing(const struct view *v, struct j
     }
 }
 
-void view_node_problems(const struct view *v, struct json_object *list)
+void view_node_problems(const struct view *v, struct problems *list)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);

@@ -18,7 +18,7 @@ static const char *other_writer(struct json_object *writers, const struct vm *vm
     return name != NULL && strcmp(name, vm->name) != 0 ? name : NULL;
 }
 
-static void put_problem(struct json_object *list, const char *vm, const char *path, const char *what,
+static void put_problem(struct problems *list, const char *vm, const char *path, const char *what,
                         const char *other_vm)
 {
     char hint[TEXT_SIZE];
@@ -34,7 +34,7 @@ static void put_problem(struct json_object *list, const char *vm, const char *pa
     }
 }
 
-static void check_written_images(const struct vm *vm, struct json_object *writers, struct json_object *list)
+static void check_written_images(const struct vm *vm, struct json_object *writers, struct problems *list)
 {
     const char *at = vm_is_template(vm) ? NULL : vm->images.record;
     struct image_entry image;
@@ -57,7 +57,7 @@ static void check_written_images(const struct vm *vm, struct json_object *writer
 
 /* A writer that runs, or whose start was refused, already has a problem (view_problem_images.c). */
 static void check_backing_files(const struct state *s, const struct vm *vm, struct json_object *writers,
-                                struct json_object *list)
+                                struct problems *list)
 {
     const char *at = vm->has_backing_files ? vm->images.record : NULL;
     struct image_entry image;
@@ -73,15 +73,15 @@ static void check_backing_files(const struct state *s, const struct vm *vm, stru
     }
 }
 
-void view_disk_owner_problems(const struct view *v, struct json_object *list)
+void view_disk_owner_problems(const struct view *v, struct problems *list)
 {
     AUTO_JSON struct json_object *writers = json_object_new_object();
-    size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    size_t most = problems_count(list) + VM_PROBLEMS_MAX;
 
-    for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
+    for (unsigned i = 0; i < v->s->vms && problems_count(list) < most; i++) {
         check_written_images(v->s->vm[i], writers, list);
     }
-    for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
+    for (unsigned i = 0; i < v->s->vms && problems_count(list) < most; i++) {
         check_backing_files(v->s, v->s->vm[i], writers, list);
     }
 }

@@ -211,10 +211,21 @@ static uint32_t find_node_in_other_zone(const struct state *s, const struct vm *
     return best;
 }
 
+static bool has_vm_from_absent_node(const struct state *s, const struct rule *r)
+{
+    for (unsigned i = 0; i < r->vms; i++) {
+        if (r->vm[i]->lost_from != 0 && s->node[r->vm[i]->lost_from].state != NODE_ONLINE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Reports a rule whose running VMs are all in one zone, although one could run elsewhere. */
-static bool report_group_in_one_zone(const struct state *s, const struct rule *r, struct json_object *list)
+static bool report_group_in_one_zone(const struct state *s, const struct rule *r, struct problems *list)
 {
     const struct vm *first = NULL, *smallest = NULL;
+    struct problem_entry *problem;
     node_set used = 0, zone;
     char id[32], hint[TEXT_SIZE];
     unsigned count = 0;
@@ -241,14 +252,15 @@ static bool report_group_in_one_zone(const struct state *s, const struct rule *r
     text_format(id, sizeof id, "rule %llu", (unsigned long long)r->id);
     text_format(hint, sizeof hint, "migrate one to another zone: clusterctl vm migrate %s --to %s",
                 smallest->name, s->node[find_node_in_other_zone(s, smallest, zone)].name);
-    view_put_problem(
+    problem = view_put_problem(
         list, PROBLEM_ZONE_HOLDS_GROUP, id, hint,
         "VM '%s' and the other running VM%s of %s (%s) are in zone '%s', and would fail together",
         first->name, count > 2 ? "s" : "", id, rule_kind_key(r->kind), s->node[node_set_first(used)].zone);
+    problem->follows_absence = has_vm_from_absent_node(s, r);
     return true;
 }
 
-static void report_groups_in_one_zone(const struct state *s, struct json_object *list)
+static void report_groups_in_one_zone(const struct state *s, struct problems *list)
 {
     unsigned count = zone_next(s, NULL) != NULL ? 0 : VM_PROBLEMS_MAX;
 
@@ -259,7 +271,7 @@ static void report_groups_in_one_zone(const struct state *s, struct json_object 
     }
 }
 
-void view_rule_problems(const struct view *v, struct json_object *list)
+void view_rule_problems(const struct view *v, struct problems *list)
 {
     unsigned count = 0;
 

@@ -12,7 +12,6 @@
 #include "core/state_edit.h"
 #include "core/vm/condition.h"
 #include "core/vm/lock_wait.h"
-#include "service/view_cause.h"
 #include "service/view_impl.h"
 
 static bool vm_owner_node_is_draining(const struct view *v, const struct vm *vm)
@@ -75,7 +74,7 @@ static const struct volume *find_volume_that_paused_vm(const struct state *s, co
 /* Reports a VM that is not running or not leaving its draining node, with the reason. Without a known
  * reason or error it reports nothing, because the cluster is about to start or move the VM. */
 static void report_stuck_vm(const struct view *v, struct waits *waits, const struct vm *vm,
-                            struct json_object *problems)
+                            struct problems *problems)
 {
     const char *why = core_waits_of(waits, vm);
     const struct volume *full = find_volume_that_paused_vm(v->s, vm);
@@ -100,7 +99,7 @@ static void report_stuck_vm(const struct view *v, struct waits *waits, const str
                      vm_state_key(v->s, vm), why[0] != '\0' ? why : vm->error);
 }
 
-static void report_refused_saved_state(const struct vm *vm, struct json_object *problems)
+static void report_refused_saved_state(const struct vm *vm, struct problems *problems)
 {
     char hint[TEXT_SIZE];
 
@@ -109,7 +108,7 @@ static void report_refused_saved_state(const struct vm *vm, struct json_object *
                      "VM '%s' cannot resume from its saved state: %s", vm->name, vm->saved.refusal);
 }
 
-static void report_failing_restore(const struct vm *vm, struct json_object *problems)
+static void report_failing_restore(const struct vm *vm, struct problems *problems)
 {
     char cold_boot[TEXT_SIZE], hint[TEXT_SIZE];
 
@@ -121,7 +120,7 @@ static void report_failing_restore(const struct vm *vm, struct json_object *prob
                      "VM '%s' cannot resume from its saved state on any node: %s", vm->name, vm->error);
 }
 
-static void report_locked_vm(const struct view *v, const struct vm *vm, struct json_object *problems)
+static void report_locked_vm(const struct view *v, const struct vm *vm, struct problems *problems)
 {
     const struct node *holder = vm_lock_holder(v->s, vm);
     char outcome[TEXT_SIZE];
@@ -199,7 +198,7 @@ static bool vm_fits_no_node(const struct view *v, const struct vm *vm)
 }
 
 static void report_unmigratable_or_tied_vm(const struct view *v, const struct vm *vm,
-                                           struct json_object *problems)
+                                           struct problems *problems)
 {
     const struct node *owner = state_node(v->s, vm->owner);
     char why[TEXT_SIZE], hint[TEXT_SIZE], names[400];
@@ -234,7 +233,7 @@ static bool runs_without_pending_changes(const struct vm *vm)
     return vm->pending.failure[0] != '\0' && vm->next != NULL && vm->claims != 0;
 }
 
-static void report_failed_pending_changes(const struct vm *vm, struct json_object *problems)
+static void report_failed_pending_changes(const struct vm *vm, struct problems *problems)
 {
     char hint[TEXT_SIZE];
 
@@ -246,7 +245,7 @@ static void report_failed_pending_changes(const struct vm *vm, struct json_objec
                      vm->next->left, vm->pending.failure);
 }
 
-static void report_vm_needing_restart(const struct vm *vm, struct json_object *problems)
+static void report_vm_needing_restart(const struct vm *vm, struct problems *problems)
 {
     char hint[TEXT_SIZE];
 
@@ -258,7 +257,7 @@ static void report_vm_needing_restart(const struct vm *vm, struct json_object *p
                      vm->stuck_live ? "; live migration is not possible until then" : "");
 }
 
-static void report_unstored_changes(const struct vm *vm, struct json_object *problems)
+static void report_unstored_changes(const struct vm *vm, struct problems *problems)
 {
     char hint[TEXT_SIZE];
 
@@ -269,7 +268,7 @@ static void report_unstored_changes(const struct vm *vm, struct json_object *pro
                      vm->name, vm->unstored);
 }
 
-static void report_hung_guest(const struct vm *vm, struct json_object *problems)
+static void report_hung_guest(const struct vm *vm, struct problems *problems)
 {
     char hint[TEXT_SIZE], since[32] = "?";
 
@@ -282,8 +281,7 @@ static void report_hung_guest(const struct vm *vm, struct json_object *problems)
                      "the guest OS of VM '%s' has not responded since %s", vm->name, since);
 }
 
-static void report_frozen_or_sleeping_vm(const struct view *v, const struct vm *vm,
-                                         struct json_object *problems)
+static void report_frozen_or_sleeping_vm(const struct view *v, const struct vm *vm, struct problems *problems)
 {
     char hint[TEXT_SIZE], since[32] = "?";
 
@@ -316,8 +314,7 @@ static const struct node *node_unsure_of_vm(const struct view *v, const struct v
     return NULL;
 }
 
-static void report_vm_of_unknown_state(const struct vm *vm, const struct node *n,
-                                       struct json_object *problems)
+static void report_vm_of_unknown_state(const struct vm *vm, const struct node *n, struct problems *problems)
 {
     char hint[TEXT_SIZE];
 
@@ -352,7 +349,7 @@ static bool guest_has_failed_recently(const struct view *v, const struct vm *vm)
            (is_recent(v, vm->failure.time_ms, period_ms) || was_stopped_by_guest_failure(v, vm));
 }
 
-static void report_guest_failure(const struct view *v, const struct vm *vm, struct json_object *problems)
+static void report_guest_failure(const struct view *v, const struct vm *vm, struct problems *problems)
 {
     bool stopped = was_stopped_by_guest_failure(v, vm) && vm->end.time_ms >= vm->failure.time_ms;
     bool may_hang = !stopped && vm->failure.unrecovered && vm->claims > 0;
@@ -380,7 +377,7 @@ static bool vm_has_outage(const struct view *v, const struct vm *vm)
 }
 
 static void report_problems_of_vm(const struct view *v, struct waits *waits, const struct vm *vm,
-                                  struct json_object *problems)
+                                  struct problems *problems)
 {
     bool amiss = vm_should_start_or_move_but_is_idle(v, vm);
     const struct node *unsure = node_unsure_of_vm(v, vm);
@@ -434,24 +431,25 @@ static bool vm_has_minor_problem(const struct view *v, const struct vm *vm)
 }
 
 static void report_unlisted_vms(const struct view *v, unsigned down, unsigned minor,
-                                struct json_object *problems)
+                                struct problems *problems)
 {
+    struct problem_entry *problem;
+
     if (down + minor == 0) {
         return;
     }
-    view_put_problem(problems, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
-                     "to list all VMs: clusterctl vm list; for details of one: clusterctl explain vm VM",
-                     "%u more VMs have problems", down + minor);
-    if (down > 0) {
-        view_mark_capacity_problem(problems);
-    }
+    problem =
+        view_put_problem(problems, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
+                         "to list all VMs: clusterctl vm list; for details of one: clusterctl explain vm VM",
+                         "%u more VMs have problems", down + minor);
+    problem->follows_absence = down > 0;
 }
 
 /* Reports the VMs with an outage first and by priority, so that others cannot push them beyond
  * VM_PROBLEMS_MAX. */
-void view_vm_problems(const struct view *v, struct json_object *problems)
+void view_vm_problems(const struct view *v, struct problems *problems)
 {
-    size_t most = json_object_array_length(problems) + VM_PROBLEMS_MAX;
+    size_t most = problems_count(problems) + VM_PROBLEMS_MAX;
     struct waits *waits = core_waits_new(v->s, &v->world);
     unsigned down = 0, minor = 0;
 
@@ -462,7 +460,7 @@ void view_vm_problems(const struct view *v, struct json_object *problems)
             if ((int)vm->set.priority != priority || !vm_has_outage(v, vm)) {
                 continue;
             }
-            if (json_object_array_length(problems) < most) {
+            if (problems_count(problems) < most) {
                 report_problems_of_vm(v, waits, vm, problems);
             } else {
                 down++;
@@ -475,7 +473,7 @@ void view_vm_problems(const struct view *v, struct json_object *problems)
         if (!vm_has_minor_problem(v, vm) || vm_has_outage(v, vm)) {
             continue;
         }
-        if (json_object_array_length(problems) < most) {
+        if (problems_count(problems) < most) {
             report_problems_of_vm(v, waits, vm, problems);
         } else {
             minor++;

@@ -34,7 +34,7 @@ static unsigned name_vms_on_volume(const struct state *s, const struct volume *v
 
 /* Warns about a nearly full volume before its VMs pause. A volume without VMs is not reported. */
 static void report_nearly_full_volume(const struct view *v, const struct volume *vol,
-                                      struct json_object *problems)
+                                      struct problems *problems)
 {
     char names[NAMES_SIZE];
 
@@ -49,7 +49,7 @@ static void report_nearly_full_volume(const struct view *v, const struct volume 
 
 /* Reports an exclusive volume that is mounted on several nodes, or on none (D5). */
 static void report_exclusive_mount_problem(const struct view *v, const struct volume *vol,
-                                           struct json_object *problems)
+                                           struct problems *problems)
 {
     node_set held = vol->held & ~vol->online;
     const char *error = volume_error_on(vol, held);
@@ -113,7 +113,7 @@ static void describe_volume_access_loss(const struct view *v, const struct volum
 
 /* Reports each node that has lost access to the volume (D8). */
 static void report_lost_volume_access(const struct view *v, const struct volume *vol,
-                                      struct json_object *problems)
+                                      struct problems *problems)
 {
     for (node_set left = vol->lost; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
@@ -155,7 +155,7 @@ bool view_vm_is_paused_by_full_volume(const struct vm *vm, const struct volume *
 
 /* Reports once what would otherwise be reported for each node and VM. No VM is moved then (D8). */
 static void report_unreachable_volume(const struct view *v, const struct volume *vol,
-                                      struct json_object *problems)
+                                      struct problems *problems)
 {
     char since[32] = "?", hint[TEXT_SIZE], names[NAMES_SIZE];
     unsigned vms = name_vms_on_volume(v->s, vol, true, names);
@@ -178,7 +178,7 @@ static void report_unreachable_volume(const struct view *v, const struct volume 
 
 /* Reports a volume whose storage differs between nodes, or is not the expected storage (D9). */
 static void report_wrong_volume_storage(const struct view *v, const struct volume *vol,
-                                        struct json_object *problems)
+                                        struct problems *problems)
 {
     node_set different = vol->id.different;
     char names[400], others[400], hint[TEXT_SIZE];
@@ -224,7 +224,7 @@ static void report_wrong_volume_storage(const struct view *v, const struct volum
 }
 
 static void report_volume_identity_problems(const struct view *v, const struct volume *vol,
-                                            struct json_object *problems)
+                                            struct problems *problems)
 {
     char names[400];
 
@@ -253,7 +253,7 @@ static void report_volume_identity_problems(const struct view *v, const struct v
     }
 }
 
-void view_volume_problems(const struct view *v, struct json_object *list)
+void view_volume_problems(const struct view *v, struct problems *list)
 {
     for (unsigned i = 0; i < v->s->volumes; i++) {
         const struct volume *vol = v->s->volume[i];

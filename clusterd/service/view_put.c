@@ -200,19 +200,6 @@ const char *view_who_answers(const struct view *v, char out[400])
     return view_names_text(v, v->world.present, out, 400)[0] != '\0' ? out : "only this one";
 }
 
-static const char *const severity_names[] = {
-    [SEVERITY_DOWN] = "down", [SEVERITY_RISK] = "risk", [SEVERITY_INFO] = "info"};
-
-enum severity view_problem_severity(struct json_object *problem)
-{
-    enum severity severity = SEVERITY_DOWN;
-
-    while (severity < SEVERITY_INFO && strcmp(get_text(problem, "severity"), severity_names[severity]) != 0) {
-        severity++;
-    }
-    return severity;
-}
-
 const char *view_count_by_priority(const unsigned count[PRIO_HIGH + 1], char out[TEXT_SIZE])
 {
     out[0] = '\0';
@@ -223,32 +210,6 @@ const char *view_count_by_priority(const unsigned count[PRIO_HIGH + 1], char out
         }
     }
     return out;
-}
-
-void view_put_problem(struct json_object *list, enum problem problem, const char *about, const char *hint,
-                      const char *fmt, ...)
-{
-    static const struct {
-        const char *code;
-        enum severity severity;
-    } kinds[] = {
-#define X(name, code, severity) {code, SEVERITY_##severity},
-        PROBLEMS(X)
-#undef X
-    };
-    struct json_object *o = json_object_new_object();
-    char text[1024];
-    va_list ap;
-
-    va_start(ap, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, ap);
-    va_end(ap);
-    view_put_text(o, "code", kinds[problem].code);
-    view_put_text(o, "severity", severity_names[kinds[problem].severity]);
-    view_put_text(o, "about", about);
-    view_put_text(o, "text", text);
-    view_put_text(o, "hint", hint);
-    append_json(list, o);
 }
 
 bool view_is_on_volume(const struct state *s, const struct vm *vm, const struct volume *vol)

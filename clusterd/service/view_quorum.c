@@ -276,8 +276,7 @@ static void suggest_spare_vote(const struct view *v, const struct journal_status
     }
 }
 
-static void report_no_spare_vote(const struct view *v, const struct journal_status *j,
-                                 struct json_object *list)
+static void report_no_spare_vote(const struct view *v, const struct journal_status *j, struct problems *list)
 {
     unsigned votes = view_present_votes(v, j);
     node_set unable = nodes_unable_to_vote(v, j);
@@ -297,7 +296,7 @@ static void report_no_spare_vote(const struct view *v, const struct journal_stat
         j->quorum == 1 ? "" : "s");
 }
 
-void view_spare_vote_problem(const struct view *v, struct json_object *list)
+void view_spare_vote_problem(const struct view *v, struct problems *list)
 {
     struct journal_status *j = calloc(1, sizeof *j);
 

@@ -171,7 +171,7 @@ struct json_object *view_shutdown_of_host(const struct view *v)
     return o;
 }
 
-void view_shutdown_problems(const struct view *v, struct json_object *list)
+void view_shutdown_problems(const struct view *v, struct problems *list)
 {
     const struct power_off *p = followed_shutdown(v);
     node_set failed = p != NULL ? hosts_at_stage(p, HOST_FAILED) : 0;

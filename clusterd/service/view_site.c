@@ -91,7 +91,7 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
 }
 
 /* Reports a VM that runs here although it has failed over to the other site (H2). */
-static void report_vm_running_at_both_sites(const struct vm *vm, struct json_object *problems)
+static void report_vm_running_at_both_sites(const struct vm *vm, struct problems *problems)
 {
     char hint[4 * NAME_SIZE + 160];
 
@@ -104,7 +104,7 @@ static void report_vm_running_at_both_sites(const struct vm *vm, struct json_obj
                      vm->replica->site);
 }
 
-static void report_replica_problem(const struct vm *vm, struct json_object *problems)
+static void report_replica_problem(const struct vm *vm, struct problems *problems)
 {
     const struct vm_replica *r = vm->replica;
     bool unproven = r->health == REPLICA_UNPROVEN;
@@ -118,7 +118,7 @@ static void report_replica_problem(const struct vm *vm, struct json_object *prob
                      vm->name, r->site, r->text);
 }
 
-static void report_site_problems(const struct view *v, struct json_object *problems)
+static void report_site_problems(const struct view *v, struct problems *problems)
 {
     for (unsigned i = 0; i < v->s->sites; i++) {
         const struct site *site = v->s->site[i];
@@ -133,7 +133,7 @@ static void report_site_problems(const struct view *v, struct json_object *probl
     }
 }
 
-void view_replica_problems(const struct view *v, struct json_object *list)
+void view_replica_problems(const struct view *v, struct problems *list)
 {
     char hint[NAME_SIZE + 40];
 

@@ -1,6 +1,5 @@
 /* view_spare.c - reports how many nodes can fail, and which VMs could not restart on another node. */
 #include "service/view_impl.h"
-#include "service/view_cause.h"
 #include "service/view_fence.h"
 #include "service/view_host_storage.h"
 
@@ -159,7 +158,7 @@ static void suggest_more_capacity(const struct view *v, const struct spare *sp, 
               "failover: clusterctl vm set VM priority=none");
 }
 
-void view_spare_problem(const struct view *v, struct json_object *list)
+void view_spare_problem(const struct view *v, struct problems *list)
 {
     char without[900], hint[TEXT_SIZE];
     struct spare sp;
@@ -190,7 +189,7 @@ void view_spare_problem(const struct view *v, struct json_object *list)
         sp.nodes, sp.nodes == 1 ? "" : "s", v->s->opt.spare_nodes, without[0] ? ": " : "", without);
 }
 
-void view_spare_zone_problem(const struct view *v, struct json_object *list)
+void view_spare_zone_problem(const struct view *v, struct problems *list)
 {
     char without[900], hint[TEXT_SIZE];
     struct spare sp;
@@ -216,7 +215,7 @@ static bool any_vm_waits_for_node(const struct state *s)
     return false;
 }
 
-void view_room_problem(const struct view *v, struct json_object *list)
+void view_room_problem(const struct view *v, struct problems *list)
 {
     char plan[TEXT_SIZE];
     const struct room_step *step;
@@ -286,7 +285,7 @@ static bool lacks_only_capacity(const struct decide *d, const struct restart_for
 }
 
 static void report_vm_that_would_stay_down(const struct decide *d, const struct restart_forecast *f,
-                                           struct json_object *list)
+                                           struct problems *list)
 {
     const struct node *drained = state_node(d->s, explain_drained_node_for_failover(d, f->vm));
     char hint[TEXT_SIZE];
@@ -304,15 +303,13 @@ static void report_vm_that_would_stay_down(const struct decide *d, const struct 
     }
     view_put_problem(list, PROBLEM_VM_CANNOT_FAIL_OVER, f->vm->name, hint,
                      "VM '%s' would stay down if node '%s' failed: %s", f->vm->name, d->s->node[f->from].name,
-                     f->why);
-    if (lacks_only_capacity(d, f)) {
-        view_mark_capacity_problem(list);
-    }
+                     f->why)
+        ->follows_absence = lacks_only_capacity(d, f);
 }
 
 /* For a VM on the only active node. Reports a drained node that could restart it, and then returns true. */
 static bool report_needed_drained_node(const struct decide *d, const struct restart_forecast *f,
-                                       struct json_object *list)
+                                       struct problems *list)
 {
     const struct node *drained = state_node(d->s, explain_drained_node_for_failover(d, f->vm));
     char hint[TEXT_SIZE];
@@ -328,7 +325,7 @@ static bool report_needed_drained_node(const struct decide *d, const struct rest
 }
 
 static void report_collected_vms(const struct view *v, const struct restart_problems *p,
-                                 struct json_object *list)
+                                 struct problems *list)
 {
     bool named_drained_node = false;
     struct decide d;
@@ -346,17 +343,17 @@ static void report_collected_vms(const struct view *v, const struct restart_prob
     if (p->count > VM_PROBLEMS_MAX) {
         view_put_problem(list, PROBLEM_MORE_VM_PROBLEMS, v->cluster,
                          "to list those of one node: clusterctl explain node NODE --if-lost",
-                         "%u more VMs would stay down if their node failed", p->count - VM_PROBLEMS_MAX);
-        view_mark_capacity_problem(list);
+                         "%u more VMs would stay down if their node failed", p->count - VM_PROBLEMS_MAX)
+            ->follows_absence = true;
     }
 }
 
-static void report_missing_media(const struct view *v, struct json_object *list)
+static void report_missing_media(const struct view *v, struct problems *list)
 {
-    size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    size_t most = problems_count(list) + VM_PROBLEMS_MAX;
     char hint[TEXT_SIZE];
 
-    for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
+    for (unsigned i = 0; i < v->s->vms && problems_count(list) < most; i++) {
         const struct vm *vm = v->s->vm[i];
         const char *finding = readiness_finding(v->s, vm, FINDING_EMPTY_DRIVE);
 
@@ -369,11 +366,11 @@ static void report_missing_media(const struct view *v, struct json_object *list)
     }
 }
 
-static void report_degraded_nodes(const struct view *v, struct json_object *list)
+static void report_degraded_nodes(const struct view *v, struct problems *list)
 {
-    size_t most = json_object_array_length(list) + VM_PROBLEMS_MAX;
+    size_t most = problems_count(list) + VM_PROBLEMS_MAX;
 
-    for (unsigned i = 0; i < v->s->vms && json_object_array_length(list) < most; i++) {
+    for (unsigned i = 0; i < v->s->vms && problems_count(list) < most; i++) {
         const struct vm *vm = v->s->vm[i];
         const node_set own = vm->readiness.reporters[FINDING_DEGRADED] & vm_claim_set(vm);
         const node_set nodes =
@@ -392,7 +389,7 @@ static void report_degraded_nodes(const struct view *v, struct json_object *list
     }
 }
 
-void view_restart_problems(const struct view *v, struct json_object *list)
+void view_restart_problems(const struct view *v, struct problems *list)
 {
     struct restart_problems p = {.s = v->s};
 

@@ -235,7 +235,7 @@ static void describe_stall(const struct view *v, const struct op *op, const stru
 }
 
 static void report_stalled_operation(const struct view *v, const struct op *op, int64_t last_progress_ms,
-                                     struct json_object *problems)
+                                     struct problems *problems)
 {
     const struct job *j = job_of_operation(v->s, op);
     const struct node *n = state_node(v->s, op->node);
@@ -261,7 +261,7 @@ static void report_stalled_operation(const struct view *v, const struct op *op, 
 }
 
 /* The coordinator starts a scheduled operation by its own clock, which may differ from this host's. */
-static void report_overdue_operation(const struct view *v, const struct op *op, struct json_object *problems)
+static void report_overdue_operation(const struct view *v, const struct op *op, struct problems *problems)
 {
     const struct node *n = state_node(v->s, op->node), *coordinator = state_node(v->s, v->s->coordinator);
     char at[32] = "?", hint[TEXT_SIZE];
@@ -277,7 +277,7 @@ static void report_overdue_operation(const struct view *v, const struct op *op, 
 
 /* Reports nothing without quorum, because no operation can continue then and the missing quorum is
  * reported separately. */
-void view_stall_problems(const struct view *v, struct json_object *list)
+void view_stall_problems(const struct view *v, struct problems *list)
 {
     struct scan scan = begin_stall_scan(v->s);
     unsigned n = 0;

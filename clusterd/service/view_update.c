@@ -48,7 +48,7 @@ static void format_stopped_update_hint(const struct view *v, char out[HINT_SIZE]
     }
 }
 
-void view_update_problem(const struct view *v, struct json_object *list)
+void view_update_problem(const struct view *v, struct problems *list)
 {
     const struct rolling *u = &v->s->rolling;
     node_set held = nodes_in_maintenance_for_update(v->s), untouched = u->hosts & ~u->done & ~held;

@@ -372,7 +372,7 @@ struct json_object *view_zone_forecasts(const struct view *v)
 
 /* ---- problems ---- */
 
-static void report_lost_quorum(const struct view *v, const char *zone, struct json_object *list)
+static void report_lost_quorum(const struct view *v, const char *zone, struct problems *list)
 {
     bool has_witness = v->s->witness.index != 0 && strcmp(zone_of_witness(v->s), zone) == 0;
 
@@ -383,7 +383,7 @@ static void report_lost_quorum(const struct view *v, const char *zone, struct js
     }
 }
 
-static void report_volumes(const struct view *v, const char *zone, struct json_object *list)
+static void report_volumes(const struct view *v, const char *zone, struct problems *list)
 {
     for (unsigned i = 0; i < v->s->volumes; i++) {
         if (strcmp(v->s->volume[i]->zone, zone) == 0) {
@@ -400,7 +400,7 @@ static void report_volumes(const struct view *v, const char *zone, struct json_o
     }
 }
 
-static void report_missing_watchdogs(const struct view *v, const char *zone, struct json_object *list)
+static void report_missing_watchdogs(const struct view *v, const char *zone, struct problems *list)
 {
     node_set without = 0;
     char names[400];
@@ -420,7 +420,7 @@ static void report_missing_watchdogs(const struct view *v, const char *zone, str
     }
 }
 
-static void report_pending_failback(const struct view *v, const char *zone, struct json_object *list)
+static void report_pending_failback(const struct view *v, const char *zone, struct problems *list)
 {
     node_set nodes = zone_nodes(v->s, zone);
     unsigned count = 0;
@@ -451,7 +451,7 @@ static void report_pending_failback(const struct view *v, const char *zone, stru
     }
 }
 
-void view_zone_problems(const struct view *v, struct json_object *list)
+void view_zone_problems(const struct view *v, struct problems *list)
 {
     EACH_ZONE(v->s, zone)
     {

@@ -6,7 +6,7 @@
 #include "service/view.h"
 
 struct json_object *view_zone_forecasts(const struct view *v);
-void view_zone_problems(const struct view *v, struct json_object *list);
+void view_zone_problems(const struct view *v, struct problems *list);
 /* What the zone's power loss does to its slowest node. The BMCs and PDUs fail with it. */
 struct group_outcome view_zone_power_loss(const struct view *v, const char *zone);
 /* Takes the zone's volumes offline in a copy of the state. */

@@ -78,7 +78,7 @@ static void format_names(struct json_object *names, char out[TEXT_SIZE])
     }
 }
 
-void vlan_guests_report_problems(const struct view *v, struct json_object *problems)
+void vlan_guests_report_problems(const struct view *v, struct problems *problems)
 {
     for (unsigned i = 0; i < v->s->vlans; i++) {
         const struct vlan *vlan = v->s->vlan[i];

@@ -6,7 +6,7 @@
 
 /* Lists the VMs that use the bridge, directly or through a libvirt network. The caller owns the list. */
 struct json_object *vlan_guests_list(const struct view *v, const char *bridge);
-void vlan_guests_report_problems(const struct view *v, struct json_object *problems);
+void vlan_guests_report_problems(const struct view *v, struct problems *problems);
 
 /* These refuse a request, unless it has the member "force". */
 
