@@ -52,6 +52,7 @@ void vm_free(struct vm *vm)
         free(vm->backup.request);
         free(vm->backup.points);
         free(vm->backup.deleted);
+        free(vm->backup.result);
         for (unsigned i = 0; i < BACKUP_ORIGINS; i++) {
             free(vm->backup.op[i]);
         }

@@ -608,6 +608,26 @@ struct backup_op {
     uint32_t node, percent;
     char by[NAME_SIZE];
     char error[TEXT_SIZE];
+    char directory[PATH_SIZE]; /* level 11; empty: not known */
+};
+
+/* How a VM's last backup to one directory has ended (vm/backup_result.h). Level 11. */
+#define BACKUP_RESULTS_KEPT 8
+struct backup_result {
+    char directory[PATH_SIZE];
+    char error[TEXT_SIZE]; /* of OPS_FAILED */
+    node_set nodes;        /* those that have added recovery points there */
+    int64_t point_ms;      /* of the newest recovery point; 0: there is none */
+    int64_t ended_ms;
+    uint32_t state; /* OPS_DONE, OPS_FAILED or OPS_CANCELLED */
+};
+
+/* A directory with recovery points that no VM's results name any more, as after its removal. Level 11. */
+#define FORMER_BACKUPS_KEPT 64
+struct former_backups {
+    char directory[PATH_SIZE];
+    node_set nodes;
+    int64_t point_ms;
 };
 
 /* The state of a VM's backups to backup_to (vm/backup.h). All times are wall clock; 0: never. Level 8. */
@@ -630,6 +650,8 @@ struct vm_backup {
     uint64_t writer;           /* index of the event that added the VM; 0: LEGACY, added below level 10 */
     uint32_t chosen_retention; /* a bit for each enum retention_setting that `vm set` has named */
     char shortcomings[SHORTCOMINGS_SIZE]; /* of the newest recovery point; level 11 */
+    struct backup_result *result;         /* owned; in all directories, the latest first; level 11 */
+    unsigned results;
 };
 
 /* C7: the lock that has refused the VM's last start (vm/lock_wait.h). Level 9. */
@@ -1401,6 +1423,8 @@ struct state {
     unsigned vlans;
     struct removed_vm removed[REMOVED_KEPT]; /* the oldest first; level 7 */
     unsigned removeds;
+    struct former_backups former_backups[FORMER_BACKUPS_KEPT]; /* the latest addition first */
+    unsigned former_backup_count;
     /* Derived; neither written nor part of the digest. */
     bool shows_all; /* a plan: nothing waits for its turn */
     struct usage used;

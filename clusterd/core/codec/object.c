@@ -3,6 +3,7 @@
  * operations, jobs and notices.
  */
 #include "core/codec/codec.h"
+#include "core/vm/backup_result.h"
 #include "core/vm/processor.h"
 #include "core/rolling/rolling.h"
 #include "core/shutdown/shutdown.h"
@@ -162,6 +163,16 @@ static void serialize_shutdown(struct codec *c, struct shutdown *sd)
     serialize_disarm(c, &sd->earlier);
 }
 
+static void serialize_former_backups(struct codec *c, struct state *s)
+{
+    s->former_backup_count = serialize_bounded_uint(c, s->former_backup_count, FORMER_BACKUPS_KEPT + 1);
+    for (unsigned i = 0; i < s->former_backup_count; i++) {
+        C_STR(c, s->former_backups[i].directory);
+        serialize_u64(c, &s->former_backups[i].nodes);
+        serialize_i64(c, &s->former_backups[i].point_ms);
+    }
+}
+
 void serialize_cluster_wide_state(struct codec *c, struct state *s)
 {
     serialize_u64(c, &s->term);
@@ -210,6 +221,9 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
     }
     if (c->level >= DEFAULTS_LEVEL) {
         serialize_defaults(c, &s->defaults);
+    }
+    if (c->level >= BACKUP_RESULTS_LEVEL) {
+        serialize_former_backups(c, s);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool there = s->node[id].id != 0;

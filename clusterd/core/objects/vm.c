@@ -3,6 +3,7 @@
 #include "common/guest_failure.h"
 #include "core/op/stop_wait.h"
 #include "core/vm/backup.h"
+#include "core/vm/backup_result.h"
 #include "core/vm/images.h"
 #include "core/vm/processor.h"
 #include "core/vm/last_run.h"
@@ -324,9 +325,33 @@ static void serialize_backup_ops_and_points(struct codec *c, void *object)
         serialize_u32(c, &o->percent);
         C_STR(c, o->by);
         C_STR(c, o->error);
+        if (c->level >= BACKUP_RESULTS_LEVEL) {
+            C_STR(c, o->directory);
+        }
     }
     serialize_optional_string(c, &b->points, EVENT_VALUE_MAX);
     serialize_optional_string(c, &b->deleted, EVENT_VALUE_MAX);
+}
+
+static void serialize_backup_results(struct codec *c, void *object)
+{
+    struct vm_backup *b = &((struct vm *)object)->backup;
+    unsigned n = serialize_bounded_uint(c, b->results, BACKUP_RESULTS_KEPT + 1);
+
+    if (c->r != NULL && n > 0) {
+        b->result = codec_alloc_array(c, n, sizeof *b->result);
+        b->results = b->result != NULL ? n : 0;
+    }
+    for (unsigned i = 0; i < b->results; i++) {
+        struct backup_result *r = &b->result[i];
+
+        C_STR(c, r->directory);
+        C_STR(c, r->error);
+        serialize_u64(c, &r->nodes);
+        serialize_i64(c, &r->point_ms);
+        serialize_i64(c, &r->ended_ms);
+        r->state = serialize_bounded_uint(c, r->state, OPS_STATES);
+    }
 }
 
 static void serialize_last_used_disk_images(struct codec *c, void *object)
@@ -543,6 +568,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, only_method_failed), .level = DISK_JOB_LEVEL},
     {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
+    {.codec = serialize_backup_results, .level = BACKUP_RESULTS_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 
