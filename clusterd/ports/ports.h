@@ -25,6 +25,17 @@ struct message_port {
 /* How the `why` of a command's row begins. "USER@NODE" follows. */
 #define HISTORY_REQUESTED_BY "requested by "
 
+/* Two kinds of rows describe no single journal entry. A gap stands for entries that this node has no rows of.
+ * A VM change follows the row of its entry, and is read only with `recoveries`. */
+#define HISTORY_KIND_GAP       "missing"
+#define HISTORY_KIND_VM_CHANGE "vm-change"
+
+struct history_range {
+    uint64_t first, last;      /* journal entries */
+    int64_t from_ms, until_ms; /* 0: unknown */
+    char cause[16];            /* "snapshot", "not-written", "pruned" or "begins-later" */
+};
+
 /* One row of the audit trail. */
 struct history_row {
     int64_t time_ms;
@@ -33,16 +44,19 @@ struct history_row {
     char node[NAME_SIZE], vm[NAME_SIZE];
     char text[512], why[TEXT_SIZE];
     char fields[TEXT_SIZE + 256]; /* see shell/consensus/trail_fields.h */
+    struct history_range gap;     /* `last` is 0 unless this is a gap */
 };
+/* Rows are read by their position in this node's trail, because a forced quorum reuses journal indexes. The
+ * gaps between the positions that a read has searched are always delivered, and do not count for `limit`. */
 struct history_filter {
-    uint64_t after_index;  /* rows with a greater index */
-    uint64_t before_index; /* 0: any; rows with a smaller one */
+    uint64_t after_index;  /* not 0: read forward, beginning with this position */
+    uint64_t before_index; /* 0: any; rows before this position */
     int64_t since_ms;      /* 0: any */
     const char *vm, *node; /* NULL: any */
     const char *search;    /* NULL: any; those that have it in a text or a name, in any case */
-    bool recoveries;       /* those that tell how losses went; of the others only before_index counts then */
+    bool recoveries;       /* those that tell how losses went; vm, node and search do not count then */
     unsigned limit; /* the newest `limit` rows of those (the oldest behind after_index), oldest first */
-    uint64_t *more; /* may be NULL; gets the index from which to go on, or 0 when all were looked at */
+    uint64_t *more; /* may be NULL; gets the position for the next read; 0: there are no older rows */
     /* If not NULL, history_read() may return STORE_LATER. It then delivers the rows later, and finally calls
      * this with its result. The filter must stay valid until then. */
     void (*done)(void *cb_ctx, int rc);
