@@ -5,6 +5,7 @@
 #include "common/backup_schedule.h"
 #include "core/vm/backup.h"
 #include "core/vm/backup_op.h"
+#include "core/vm/backup_result.h"
 #include "service/view.h"
 
 /* Returns the first time of the schedule after `after_ms`, in this host's time zone. */
@@ -28,6 +29,13 @@ struct json_object *view_backup_points(const char *list);
 /* view_backup_op.c: a backup in the form of view_operation(), and those for `ops list`. */
 struct json_object *view_backup_op(const struct view *v, const struct vm *vm, const struct backup_op *op);
 void view_backup_ops(const struct view *v, bool with_finished, struct json_object *list);
+
+/* view_backup_directories.c: the last result in each of a VM's directories, and all known directories. */
+struct json_object *view_backup_results(const struct view *v, const struct vm *vm);
+struct json_object *view_backup_directories(const struct view *v);
+/* Lists all "vms" with "name", "uuid" and the "other_nodes" than this one that have backed them up to the
+ * directory. The answer's own "other_nodes" have done that for removed VMs. */
+struct json_object *view_backup_writers(const struct view *v, const char *directory);
 
 /* Adds the member "writer", by which a backup finds the VM's history (agents/backup/history.h). */
 void backup_put_writer(const struct view *v, const struct vm *vm, struct json_object *answer);
