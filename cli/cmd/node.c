@@ -25,8 +25,8 @@ static int run_list(struct cli *c)
 static void print_node(struct json_object *n)
 {
     printf("node %s (id %" PRId64 ")\n", out_text(n, "name"), out_int(n, "id"));
-    printf("  state        %s%s%s, %s\n", colour(state_colour(out_text(n, "state"))), out_text(n, "state"),
-           colour(COLOUR_NONE), out_text(n, "mode"));
+    printf("  state        %s%s%s%s, %s\n", colour(state_colour(out_text(n, "state"))), out_text(n, "state"),
+           colour(COLOUR_NONE), describe_last_known_state(n).text, out_text(n, "mode"));
     if (!out_is_null(n, "zone")) {
         printf("  zone         %s\n", out_text(n, "zone"));
     }

@@ -128,9 +128,12 @@ static void print_guest_and_usage(struct json_object *vm)
 static void print_vm(struct json_object *vm)
 {
     printf("VM %s\n", out_text(vm, "name"));
-    printf("  state        %s%s%s%s, should be %s\n", colour(state_colour(out_text(vm, "state"))),
-           out_text(vm, "state"), colour(COLOUR_NONE), is_suspended(vm) ? " (suspended manually)" : "",
-           out_text(vm, "wanted"));
+    printf("  state        %s%s%s%s%s, should be %s\n", colour(state_colour(out_text(vm, "state"))),
+           out_text(vm, "state"), colour(COLOUR_NONE), describe_last_known_state(vm).text,
+           is_suspended(vm) ? " (suspended manually)" : "", out_text(vm, "wanted"));
+    if (describe_unknown_reason(vm) != NULL) {
+        printf("  reason       %s\n", describe_unknown_reason(vm));
+    }
     print_end(vm);
     if (!out_is_null(vm, "condition")) {
         printf("  condition    %s since %s\n", out_text(vm, "condition"),

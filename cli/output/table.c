@@ -123,11 +123,12 @@ enum colour state_colour(const char *state)
         {"saving", COLOUR_YELLOW},         {"restoring", COLOUR_YELLOW}, {"migrating", COLOUR_YELLOW},
         {"draining", COLOUR_YELLOW},       {"drained", COLOUR_YELLOW},   {"paused", COLOUR_YELLOW},
         {"daemon-stopped", COLOUR_YELLOW}, {"queued", COLOUR_YELLOW},    {"suspended", COLOUR_YELLOW},
-        {"sleeping", COLOUR_YELLOW},       {"frozen", COLOUR_RED},
+        {"sleeping", COLOUR_YELLOW},
     };
+    const size_t length = strcspn(state, " "); /* a remark may follow */
 
     for (size_t i = 0; i < sizeof shades / sizeof shades[0]; i++) {
-        if (strcmp(shades[i].state, state) == 0) {
+        if (strlen(shades[i].state) == length && strncmp(shades[i].state, state, length) == 0) {
             return shades[i].colour;
         }
     }

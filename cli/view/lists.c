@@ -23,6 +23,32 @@ static const char *node_mode(struct json_object *node)
     return strcmp(power, "asleep") == 0 || strcmp(power, "waking") == 0 ? power : out_text(node, "mode");
 }
 
+struct cli_text describe_last_known_state(struct json_object *node_or_vm)
+{
+    if (out_is_null(node_or_vm, "last_known_state")) {
+        return cli_format("%s", "");
+    }
+    return cli_format(" (was %s)", out_text(node_or_vm, "last_known_state"));
+}
+
+const char *describe_unknown_reason(struct json_object *vm)
+{
+    static const char *const texts[][2] = {
+        {"no-quorum", "no quorum"},
+        {"node-lost", "its node is lost"},
+        {"not-reported", "no report from its node"},
+        {"storage", "hangs without its disks"},
+        {"frozen", "its QEMU is frozen"},
+    };
+
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        if (strcmp(out_text(vm, "unknown_reason"), texts[i][0]) == 0) {
+            return texts[i][1];
+        }
+    }
+    return NULL;
+}
+
 static bool any_node_has(struct json_object *nodes, const char *key)
 {
     for (size_t i = 0; i < out_length(nodes); i++) {
@@ -50,7 +76,7 @@ void list_nodes(struct json_object *document)
         if (zoned) {
             table_cell(t, "%s", out_text(o, "zone"));
         }
-        table_cell(t, "%s", out_text(o, "state"));
+        table_cell(t, "%s%s", out_text(o, "state"), describe_last_known_state(o).text);
         table_cell(t, "%s", node_mode(o));
         table_cell(t, "%" PRId64, out_int(o, "vms"));
         table_cell(t, "%s of %s", mib_text((uint64_t)out_int(o, "memory_used_mib")).text,
@@ -157,6 +183,20 @@ static void add_extra_cells(struct table *t, unsigned bits, struct json_object *
     }
 }
 
+static const char *remark_on_vm(struct json_object *vm)
+{
+    if (describe_unknown_reason(vm) != NULL) {
+        return describe_unknown_reason(vm);
+    }
+    if (strcmp(out_text(vm, "guest"), "hangs") == 0) {
+        return "guest not responding";
+    }
+    if (!out_is_null(vm, "restart_needed")) {
+        return "restart needed";
+    }
+    return out_is_null(vm, "restart_gives") ? "" : "CPU model changes at restart";
+}
+
 void list_vms(struct json_object *document)
 {
     static const char *const titles[] = {"VM",      "STATE",    "NODE",      "OWNER",
@@ -172,18 +212,14 @@ void list_vms(struct json_object *document)
         struct json_object *o = json_object_array_get_idx(list, i);
 
         table_cell(t, "%s", out_text(o, "name"));
-        table_cell(t, "%s", vm_state(o));
+        table_cell(t, "%s%s", vm_state(o), describe_last_known_state(o).text);
         table_cell(t, "%s", out_text(o, "node"));
         table_cell(t, "%s", out_text(o, "owner"));
         table_cell(t, "%s", out_text(o, "wanted"));
         table_cell(t, "%s", out_text(o, "priority"));
         table_cell(t, "%s", out_is_null(o, "operation") ? "" : out_text(o, "operation"));
         add_extra_cells(t, extras, o);
-        table_cell(t, "%s",
-                   strcmp(out_text(o, "guest"), "hangs") == 0 ? "guest not responding"
-                   : !out_is_null(o, "restart_needed")        ? "restart needed"
-                   : !out_is_null(o, "restart_gives")         ? "CPU model changes at restart"
-                                                              : "");
+        table_cell(t, "%s", remark_on_vm(o));
     }
     table_print(t, 0);
 }

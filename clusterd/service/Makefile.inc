@@ -56,7 +56,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_load.c clusterd/service/view_load.h \
 	clusterd/service/vlan_guests.c clusterd/service/vlan_guests.h \
 	clusterd/service/view_network.c clusterd/service/view_network.h \
-	clusterd/service/view_object.c clusterd/service/view_object.h \
+	clusterd/service/view_object.c clusterd/service/view_state.c clusterd/service/view_state.h \
 	clusterd/service/view_op.c \
 	clusterd/service/view_problem.c \
 	clusterd/service/view_problem_luns.c \

@@ -6,7 +6,6 @@
 #include "core/state_edit.h"
 #include "service/serve_features.h"
 #include "service/view_impl.h"
-#include "service/view_object.h"
 
 /* A page ends after this much domain XML, because heartbeats wait while the daemon serves a request. */
 #define PAGE_XML_BYTES ((size_t)128 * 1024)
@@ -40,7 +39,7 @@ static struct json_object *describe_vm(const struct view *v, const struct vm *vm
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "name", vm->name);
-    view_put_text(o, "state", view_vm_state_key(v, vm));
+    view_put_text(o, "state", vm_state_key(v->s, vm));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
     view_put(o, "settings", nondefault_settings(vm, defaults));
     put_text(o, "xml", configured_xml(vm));

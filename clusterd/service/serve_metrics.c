@@ -15,6 +15,8 @@
 #include "service/handler.h"
 #include "service/backup.h"
 #include "service/view_impl.h"
+#include "service/view_state.h"
+#include "core/vm/condition.h"
 #include "service/view_load.h"
 
 #include "config.h"
@@ -97,8 +99,8 @@ static void add_local_metrics(struct families *f, bool is_coordinator)
     add_gauge(f, "clusterd_quorate", "Whether this node has quorum.", f->v->quorate);
     add_gauge(
         f, "clusterd_coordinator",
-        "Whether this node is the cluster coordinator. Only the coordinator exports node, VM and volume "
-        "metrics.",
+        "Whether this node is the cluster coordinator. With quorum, only the coordinator exports node, VM "
+        "and volume metrics.",
         is_coordinator);
     if (j != NULL && f->v->journal != NULL) {
         journal_status(f->v->journal, j);
@@ -200,21 +202,26 @@ static void add_node_gauge(struct families *f, const char *name, const char *hel
  * per value: 1 for the value that the callback `get_value` returns, and 0 for the others. */
 static void add_node_state_gauge(struct families *f, const char *name, const char *label, const char *help,
                                  const char *const *possible_values,
-                                 const char *(*get_value)(const struct state *s, const struct node *n))
+                                 const char *(*get_value)(const struct view *v, const struct node *n))
 {
     begin_metric_family(f, name, "gauge", help);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(f->v->s, id);
 
         for (const char *const *w = possible_values; n != NULL && *w != NULL; w++) {
-            add_sample(f, strcmp(*w, get_value(f->v->s, n)) == 0, "node", n->name, label, *w, NULL);
+            add_sample(f, strcmp(*w, get_value(f->v, n)) == 0, "node", n->name, label, *w, NULL);
         }
     }
 }
 
-static const char *metric_node_mode(const struct state *s, const struct node *n)
+static const char *metric_node_state(const struct view *v, const struct node *n)
 {
-    (void)s;
+    return view_node_state(v, n).key;
+}
+
+static const char *metric_node_mode(const struct view *v, const struct node *n)
+{
+    (void)v;
     return node_mode_key(n->mode);
 }
 
@@ -303,18 +310,23 @@ static void add_node_disk_metrics(struct families *f)
     }
 }
 
-static void add_node_metrics(struct families *f)
+static void add_node_states(struct families *f)
 {
-    static const char *const states[] = {"online",         "joining",     "awaited",
-                                         "daemon-stopped", "daemon-lost", "unclean",
-                                         "fencing",        "offline",     NULL};
-    static const char *const modes[] = {"active", "draining", "drained", NULL};
+    static const char *const states[] = {"online",  "joining", "awaited", "daemon-stopped", "daemon-lost",
+                                         "unclean", "fencing", "offline", STATE_UNKNOWN,    NULL};
 
     add_node_state_gauge(
         f, "clusterd_node_state", "state",
         "1 if the node is in the state that the label names, otherwise 0. A lost node has the "
         "state unclean or fencing, and its VMs are not restarted until it is confirmed to be off.",
-        states, node_state_key);
+        states, metric_node_state);
+}
+
+static void add_node_metrics(struct families *f)
+{
+    static const char *const modes[] = {"active", "draining", "drained", NULL};
+
+    add_node_states(f);
     add_node_state_gauge(
         f, "clusterd_node_mode", "mode",
         "1 if the node is in the mode named by the 'mode' label, otherwise 0. Only an active node "
@@ -405,15 +417,30 @@ static void add_failover_sample(void *ctx, const struct restart_forecast *foreca
     add_sample(ctx, forecast->to != 0, "vm", forecast->vm->name, NULL);
 }
 
+static void add_vm_counts(struct families *f)
+{
+    static const char *const states[] = {"running", "starting", "restoring",  "migrating",
+                                         "saving",  "stopping", "paused",     "saved",
+                                         "stopped", "failed",   STATE_UNKNOWN};
+    unsigned vms[G_N_ELEMENTS(states)] = {0};
+
+    for (unsigned i = 0; i < f->v->s->vms; i++) {
+        const char *state = view_vm_state(f->v, f->v->s->vm[i]).key;
+
+        for (unsigned k = 0; k < G_N_ELEMENTS(states); k++) {
+            vms[k] += strcmp(states[k], state) == 0;
+        }
+    }
+    begin_metric_family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
+    for (unsigned k = 0; k < G_N_ELEMENTS(states); k++) {
+        add_sample(f, vms[k], "state", states[k], NULL);
+    }
+}
+
 static void add_vm_metrics(struct families *f)
 {
-    static const char *const states[] = {"running", "starting", "restoring", "migrating",
-                                         "saving",  "stopping", "paused",    "saved",
-                                         "stopped", "failed",   "unknown"};
-    enum { STATES = sizeof states / sizeof states[0] };
     const struct state *s = f->v->s;
     node_set there = nodes_with_host_up(s);
-    unsigned vms[STATES] = {0};
 
     begin_metric_family(
         f, "clusterd_vm_up", "gauge",
@@ -421,23 +448,16 @@ static void add_vm_metrics(struct families *f)
         "that should be off have no sample.");
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
-        const char *state = vm_state_key(s, vm);
 
-        for (unsigned k = 0; k < STATES; k++) {
-            vms[k] += strcmp(states[k], state) == 0;
-        }
         if (vm->wanted == WANT_RUNNING && !vm->suspended) {
-            add_sample(f, vm_runs_on_any_of_nodes(vm, there), "vm", vm->name, NULL);
+            add_sample(f, vm_runs_on_any_of_nodes(vm, there) && !vm_hangs(s, vm), "vm", vm->name, NULL);
         }
     }
     begin_metric_family(f, "clusterd_vm_can_fail_over", "gauge",
                         "1 if another node could restart the running VM, otherwise 0. VMs that are not "
                         "restarted automatically have no sample.");
     (void)core_forecast_restarts(s, &f->v->world, add_failover_sample, f);
-    begin_metric_family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
-    for (unsigned k = 0; k < STATES; k++) {
-        add_sample(f, vms[k], "state", states[k], NULL);
-    }
+    add_vm_counts(f);
 }
 
 /* ---- load ---- */
@@ -682,6 +702,12 @@ static void add_cluster_wide_metrics(struct families *f)
     add_operation_metrics(f);
 }
 
+/* Only one node of a partition without quorum exports the states, so that sums count each VM once. */
+static bool speaks_for_partition(const struct view *v)
+{
+    return !v->quorate && node_set_first(~view_unreachable_nodes(v)) == v->world.self;
+}
+
 static int handle_metrics(struct call *c, struct json_object **result)
 {
     struct families f = {&c->view, json_object_new_array(), NULL};
@@ -692,6 +718,9 @@ static int handle_metrics(struct call *c, struct json_object **result)
     add_vm_loads(&f);
     if (coordinator) {
         add_cluster_wide_metrics(&f);
+    } else if (speaks_for_partition(f.v)) {
+        add_node_states(&f);
+        add_vm_counts(&f);
     }
     *result = answer_wrap("metrics", f.list);
     return 0;

@@ -22,7 +22,7 @@
 #include "service/serve_features.h"
 #include "service/view_details.h"
 #include "service/view_impl.h"
-#include "service/view_object.h"
+#include "service/view_state.h"
 #include "service/definition_check.h"
 
 /* `only` is that argument of `vm list`, or NULL. */
@@ -37,7 +37,7 @@ static bool is_selected(const struct view *v, const struct vm *vm, const char *o
     if (strcmp(only, "dependent") == 0) {
         return vm->set.start_after[0] != '\0';
     }
-    return vm->wanted == WANT_RUNNING && strcmp(view_vm_state_key(v, vm), "running") != 0;
+    return vm->wanted == WANT_RUNNING && strcmp(view_vm_state(v, vm).key, "running") != 0;
 }
 
 static int handle_vm_list(struct call *c, struct json_object **result)

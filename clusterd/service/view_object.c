@@ -8,7 +8,7 @@
 #include "core/vm/condition.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
-#include "service/view_object.h"
+#include "service/view_state.h"
 #include "core/volume/volume_identity.h"
 #include "core/vm/template.h"
 #include "core/volume/lock_test.h"
@@ -55,7 +55,7 @@ struct json_object *view_node(const struct view *v, const struct node *n, bool f
 
     view_put_text(o, "name", n->name);
     view_put_int(o, "id", n->id);
-    view_put_text(o, "state", node_state_key(v->s, n));
+    view_put_state(o, view_node_state(v, n));
     view_put_text(o, "mode", node_mode_key(n->mode));
     view_put_text(o, "zone", n->zone);
     view_put_text(o, "power", view_node_power_state_name(n));
@@ -227,23 +227,12 @@ static void put_vm_show_details(const struct view *v, const struct vm *vm, struc
     view_put_fields(v, o, &vm_type, vm);
 }
 
-/* Without quorum, the cluster state is outdated, but this node still knows its own VMs. */
-const char *view_vm_state_key(const struct view *v, const struct vm *vm)
-{
-    enum obs_state own = v->shell != NULL ? shell_own_vm_state(v->shell, vm) : OBS_UNKNOWN;
-
-    if (own == OBS_ABSENT && vm->saved.tag == 0) {
-        return "stopped";
-    }
-    return own == OBS_PAUSED ? "paused" : vm_state_key(v->s, vm);
-}
-
 struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full)
 {
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "name", vm->name);
-    view_put_text(o, "state", view_vm_state_key(v, vm));
+    view_put_state(o, view_vm_state(v, vm));
     view_put(o, "node", view_node_name(v, vm_where(v->s, vm)));
     view_put(o, "owner", view_node_name(v, vm->owner));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
@@ -277,9 +266,10 @@ struct json_object *view_vms(const struct view *v)
 
 /* ---- volumes ---- */
 
-static const char *volume_state_name(const struct state *s, const struct volume *vol)
+/* `all` are the nodes that should have it. */
+static const char *volume_state_name(const struct volume *vol, node_set all)
 {
-    node_set all = view_nodes_online(s), online = volume_verified_nodes(vol);
+    node_set online = volume_verified_nodes(vol);
 
     if (vol->removing) {
         return "removing";
@@ -345,12 +335,13 @@ static void put_saved_vms(const struct state *s, const struct volume *vol, struc
 struct json_object *view_volume(const struct view *v, const struct volume *vol, bool full)
 {
     struct json_object *o = json_object_new_object();
-    node_set online = volume_verified_nodes(vol) & view_nodes_online(v->s);
+    const node_set nodes = view_nodes_online(v->s) & ~view_unreachable_nodes(v);
+    const node_set online = volume_verified_nodes(vol) & nodes;
 
     view_put_text(o, "name", vol->name);
     view_put_text(o, "type", vol->type);
     view_put_text(o, "path", vol->path);
-    view_put_text(o, "state", volume_state_name(v->s, vol));
+    view_put_text(o, "state", volume_state_name(vol, nodes));
     view_put(o, "owner", view_node_name(v, node_set_first(online)));
     view_put_int(o, "size_bytes", vol->size_bytes);
     view_put_int(o, "free_bytes", vol->free_bytes);

@@ -509,7 +509,7 @@ void shell_run_pending_work(struct shell *sh)
         volume_checks_run_if_due(&sh->volume_checks);
         remote_expire_requests(&sh->remote);
         self_stop_enforce_lease(&sh->self_stop);
-        outage_track_quorum(&sh->outage);
+        outage_track_quorum(&sh->outage, sh->presence.world.present | NODE_BIT(sh->base.cfg.self));
         quorum_alert_send_if_due(&sh->quorum_alert);
         power_off_if_due(&sh->power_off);
         if (!power_off_delays_exit(&sh->power_off)) {

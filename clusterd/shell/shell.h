@@ -120,6 +120,8 @@ const char *shell_vms_end(const struct shell *sh);
 bool shell_keeps_vms_running(const struct shell *sh);
 /* Without quorum, the VM's state on this node by its own inventory; otherwise OBS_UNKNOWN. */
 enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm);
+/* The nodes that have stayed reachable since this node last had quorum. None after the daemon's start. */
+node_set shell_nodes_present_since_quorum(const struct shell *sh);
 /* See details_find() in vm/details.h. */
 const char *shell_vm_details(const struct shell *sh, const struct vm *vm, bool *is_recent);
 /* What corosync needs for that, however long it is; 0: not known. */

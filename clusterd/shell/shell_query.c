@@ -143,6 +143,11 @@ enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm)
     return outage_vm_state(&sh->outage, vm->uuid);
 }
 
+node_set shell_nodes_present_since_quorum(const struct shell *sh)
+{
+    return sh->outage.steady;
+}
+
 const char *shell_vm_details(const struct shell *sh, const struct vm *vm, bool *is_recent)
 {
     return details_find(&sh->details, vm, is_recent);

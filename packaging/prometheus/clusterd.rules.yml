@@ -1,7 +1,7 @@
 # Prometheus alerts for clusterd. Add this file to rule_files in prometheus.yml. See docs/monitoring.md.
 #
 # Only the coordinator reports metrics for nodes, VMs and volumes. Their "instance" label changes when another node
-# becomes the coordinator, so the rules drop that label.
+# becomes the coordinator, so the rules drop that label. A node without quorum may also report the states that it sees.
 groups:
   - name: clusterd
     rules:
@@ -213,10 +213,10 @@ groups:
       - alert: ClusterdNoRoomForALoss
         # Compares the memory of the largest node (used and free) with the free memory of all active nodes.
         expr: |
-          max by (cluster) (clusterd_node_memory_bytes and on (cluster, node) clusterd_node_state{state="online"} == 1)
+          max by (cluster) (clusterd_node_memory_bytes and on (cluster, node, instance) clusterd_node_state{state="online"} == 1)
             > sum by (cluster) (
               (clusterd_node_memory_bytes - clusterd_node_memory_used_bytes)
-              and on (cluster, node) clusterd_node_state{state="online"} == 1
+              and on (cluster, node, instance) clusterd_node_state{state="online"} == 1
               and on (cluster, node) clusterd_node_mode{mode="active"} == 1)
           and on (cluster) count by (cluster) (clusterd_node_memory_bytes) > 1
         for: 30m

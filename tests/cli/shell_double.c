@@ -245,6 +245,12 @@ enum obs_state shell_own_vm_state(const struct shell *sh, const struct vm *vm)
     return OBS_UNKNOWN;
 }
 
+node_set shell_nodes_present_since_quorum(const struct shell *sh)
+{
+    (void)sh;
+    return 7;
+}
+
 const char *shell_vm_details(const struct shell *sh, const struct vm *vm, bool *is_recent)
 {
     (void)sh, (void)vm;

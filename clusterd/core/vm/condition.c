@@ -45,6 +45,23 @@ bool vm_is_frozen(const struct vm *vm)
     return vm->condition == CONDITION_STOPPED || vm->condition == CONDITION_BLOCKED;
 }
 
+bool vm_runs_without_storage(const struct state *s, const struct vm *vm)
+{
+    struct lost_storage lost;
+
+    for (const struct claim *c = vm->claim; c < vm->claim + vm->claims; c++) {
+        if (c->obs == OBS_RUNNING && vm_find_lost_storage(s, vm, c->node, &lost)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool vm_hangs(const struct state *s, const struct vm *vm)
+{
+    return vm_is_frozen(vm) || vm_runs_without_storage(s, vm);
+}
+
 const char *condition_key(const struct vm *vm)
 {
     static const char *const keys[CONDITIONS] = {"", "sleeping", "frozen", "frozen"};

@@ -1,8 +1,8 @@
 /*
  * condition.h - VMs that libvirt lists as running, although their guest sleeps or their QEMU is frozen.
  *
- * The condition changes no claim, and the VM's state stays "running". The cluster leaves a frozen QEMU alone,
- * because it may only be waiting for storage. Only a forced stop by an operator kills it.
+ * The condition changes no claim, and the recorded state stays "running". The cluster leaves a frozen QEMU
+ * alone, because it may only be waiting for storage. Only a forced stop by an operator kills it.
  */
 #ifndef CLUSTERD_CORE_VM_CONDITION_H
 #define CLUSTERD_CORE_VM_CONDITION_H
@@ -14,6 +14,10 @@ int apply_vm_condition(struct apply *a);
 void condition_forget(struct vm *vm);
 
 bool vm_is_frozen(const struct vm *vm);
+/* Whether the VM was last reported as running on a node that has lost one of its volumes or LUNs (D8). */
+bool vm_runs_without_storage(const struct state *s, const struct vm *vm);
+/* Whether either is the case, so that the VM does not count as running. */
+bool vm_hangs(const struct state *s, const struct vm *vm);
 /* Returns "sleeping", "frozen" or "". */
 const char *condition_key(const struct vm *vm);
 /* Describes an enum vm_condition in a clause about "the VM". Static storage. */

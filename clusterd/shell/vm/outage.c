@@ -168,8 +168,9 @@ static void report_outage(struct outage *o)
     }
 }
 
-void outage_track_quorum(struct outage *o)
+void outage_track_quorum(struct outage *o, node_set present)
 {
+    o->steady = local_state_is_current(o->local) ? present : o->steady & present;
     if (!journal_is_open(o->local->j) || lease_is_expired(o->lease)) {
         if (!outage_is_in_progress(o) && o->base->now >= o->quorum_ms + MIN_OUTAGE_MS) {
             begin_outage(o, o->quorum_ms);

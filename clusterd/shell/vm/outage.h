@@ -19,6 +19,7 @@ struct outage {
     uint64_t quorum_ms; /* the last moment with quorum, or the daemon's start */
     bool had_quorum;    /* since the daemon's start */
     bool unreported;    /* an outage has begun, and is not in the journal yet */
+    node_set steady;    /* their clusterd has been present ever since this node's state was last current */
     /* When the last outage began and ended. `ended_ms` is 0 while it lasts. */
     uint64_t began_ms, ended_ms;
     struct outage_vm {
@@ -31,7 +32,7 @@ struct outage {
 
 void outage_fini(struct outage *o);
 /* Detects the beginning and the end of an outage, and reports it afterwards. */
-void outage_track_quorum(struct outage *o);
+void outage_track_quorum(struct outage *o, node_set present);
 bool outage_is_in_progress(const struct outage *o);
 /* Records that this node pauses, shuts down or kills the VM for lack of quorum (S2). */
 void outage_record_action(struct outage *o, const struct vm *vm, enum outage_fate fate);
