@@ -67,7 +67,10 @@ static void shift_cluster(struct state *s, int64_t ms)
     shift(&s->shutdown.off_ms, ms);
     shift(&s->shutdown.earlier.since_ms, ms);
     shift(&s->disarm.since_ms, ms);
-    shift(&s->outage.since_ms, ms);
+    for (unsigned i = 0; i < OUTAGES_MAX; i++) {
+        shift(&s->outage[i].since_ms, ms);
+        shift(&s->outage[i].last_ms, ms);
+    }
     shift(&s->opened_ms, ms);
     if (s->rolling.op != 0) {
         shift(&s->rolling.began_ms, ms);

@@ -797,7 +797,8 @@ struct vm {
         stays; /* the last drain of a volume (its operation) that could not bring all of it away; 0: none */
     uint64_t abroad_limit; /* bytes a second that its move may take; 0: any */
     struct vm_away *away;  /* owned; NULL: it does not go anywhere */
-    bool told_down;        /* level 5: alerts know that it is down and cannot be started */
+    uint64_t outage; /* OUTAGES_LEVEL: the index of the outage that took it down, which may be over; or 0 */
+    bool told_down;  /* level 5: alerts know that it is down and cannot be started */
     /* Level 6. */
     bool has_agent;    /* its guest has answered once */
     uint32_t guest;    /* enum guest_state */
@@ -1210,10 +1211,18 @@ struct cold_start {
     uint64_t term, index;
 };
 
-/* A failure that the alerts were told of, until its VMs run again (alert/outage.c). Level 10. */
+#define OUTAGES_LEVEL 11
+#define OUTAGES_MAX   32 /* a further one replaces the oldest, whose end is then not reported */
+
+/* Failures that the alerts were told of, until their VMs run again (alert/outage.c). Level 10. */
 struct announced_outage {
     uint64_t index; /* of its first notice; 0: there is none */
     int64_t since_ms;
+    /* OUTAGES_LEVEL */
+    uint64_t last_index; /* of its latest failure */
+    int64_t last_ms;
+    node_set nodes;                     /* that failed in it, and have not returned */
+    char first_failure[NAME_SIZE + 16]; /* such as "node 'node1'" */
 };
 
 /* K1: which options follow the built-in values (defaults.h). Level 11. */
@@ -1409,8 +1418,8 @@ struct state {
     unsigned alerts;
     struct notice **notice; /* by index: those that an alert has yet to tell */
     unsigned notices;
-    struct announced_outage outage;
-    struct site **site; /* level 6 */
+    struct announced_outage outage[OUTAGES_MAX]; /* the oldest first */
+    struct site **site;                          /* level 6 */
     unsigned sites;
     struct processor *processor; /* owned; processor.h; level 6 */
     unsigned processors;

@@ -111,8 +111,15 @@ void notices_tidy(struct state *s);
 
 /* ---- outage.c ---- */
 
-/* Begins an outage if the notice reports a lost node, a lost volume or a VM that is down. */
+/* Begins or extends an outage if the notice reports a lost node, a lost volume or a VM that is down. */
 void outage_note_notice(struct apply *a, const struct notice *n);
+/* Call this after each entry. `subject` is the entry's VM, or NULL. */
+void outage_track_recoveries(struct apply *a, struct vm *subject);
+void outage_handle_level_raise(struct apply *a, unsigned old_level);
+/* The entry that began the newest outage in progress, or 0. */
+uint64_t outage_newest_index(const struct state *s);
+/* Describes an EV_OUTAGE_OVER before it is applied. */
+void outage_describe_end(const struct state *s, const struct event *e, char *out, size_t size);
 /* Writes what is wrong now, such as "node1, node2 are off; 56 VMs are down", or nothing. */
 void outage_describe(const struct state *s, char out[TEXT_SIZE]);
 void decide_outage_end(struct decide *d);

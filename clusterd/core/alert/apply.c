@@ -300,7 +300,7 @@ static bool has_urgent_notice(const struct state *s, const struct alert *al)
 {
     const struct notice *last = alert_last_notice_of_job(s, al);
 
-    return last != NULL && (s->outage.index > al->told || (last->classes & ALERT_TEST) != 0);
+    return last != NULL && (outage_newest_index(s) > al->told || (last->classes & ALERT_TEST) != 0);
 }
 
 void alert_apply_job_result(struct apply *a, const struct job *j, const char *error)

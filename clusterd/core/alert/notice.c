@@ -603,6 +603,7 @@ int notice_queue_for_changes(struct apply *a, const struct notice_baseline *b)
     if (!b->wanted || is_about_alerts(a->e, b)) {
         return 0;
     }
+    outage_track_recoveries(a, state_vm(a->s, b->subject));
     text_copy(n.subject, sizeof n.subject, b->subject);
     text_copy(n.node, sizeof n.node, b->node);
     text_copy(n.text, sizeof n.text, b->text);

@@ -197,6 +197,7 @@ int level_raise(struct apply *a, unsigned level)
         fence_init_verified_from_keys(a->s);
     }
     defaults_handle_level_raise(a, old.level);
+    outage_handle_level_raise(a, old.level);
     processor_record_host_cpu_for_all_vms(a->s);
     return 0;
 }

@@ -173,6 +173,22 @@ static void serialize_former_backups(struct codec *c, struct state *s)
     }
 }
 
+/* The list ends at an index of 0. */
+static void serialize_outages(struct codec *c, struct state *s)
+{
+    for (struct announced_outage *o = s->outage; o < s->outage + OUTAGES_MAX; o++) {
+        serialize_u64(c, &o->index);
+        if (o->index == 0) {
+            return;
+        }
+        serialize_i64(c, &o->since_ms);
+        serialize_u64(c, &o->last_index);
+        serialize_i64(c, &o->last_ms);
+        serialize_u64(c, &o->nodes);
+        C_STR(c, o->first_failure);
+    }
+}
+
 void serialize_cluster_wide_state(struct codec *c, struct state *s)
 {
     serialize_u64(c, &s->term);
@@ -216,14 +232,17 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
     if (!LEGACY_BELOW(c, 10)) {
         serialize_shutdown(c, &s->shutdown);
         C_STR(c, s->witness.zone);
-        serialize_u64(c, &s->outage.index);
-        serialize_i64(c, &s->outage.since_ms);
+        serialize_u64(c, &s->outage[0].index);
+        serialize_i64(c, &s->outage[0].since_ms);
     }
     if (c->level >= DEFAULTS_LEVEL) {
         serialize_defaults(c, &s->defaults);
     }
     if (c->level >= BACKUP_RESULTS_LEVEL) {
         serialize_former_backups(c, s);
+    }
+    if (c->level >= OUTAGES_LEVEL) {
+        serialize_outages(c, s);
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         bool there = s->node[id].id != 0;

@@ -1,4 +1,5 @@
 /* describe.c - describes each event in one line, for the log and the audit trail. */
+#include "core/alert/alert.h"
 #include "core/clock_step.h"
 #include "core/defaults.h"
 #include "core/fence/disk_fence.h"
@@ -669,8 +670,7 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
         out[0] = '\0';
         append_node_names(s, "isolated nodes are left running: ", e->id, out, size);
     } else if (e->kind == EV_OUTAGE_OVER) {
-        text_format(out, size, "the outage is over after %s",
-                    duration_text(age_ms(s, e->time_ms, s->outage.since_ms) / 1000 * 1000).text);
+        outage_describe_end(s, e, out, size);
     } else if (e->kind == EV_DEFAULTS) {
         char values[TEXT_SIZE];
 

@@ -569,6 +569,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
     {.codec = serialize_backup_results, .level = BACKUP_RESULTS_LEVEL},
+    {MEMBER(vm, outage), .level = OUTAGES_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

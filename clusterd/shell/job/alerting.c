@@ -126,8 +126,25 @@ static void put_event_list(struct params *param, const char *name, struct event_
     params_put(param, name, "%s", list->text);
 }
 
-/* Sets *last to the job's last notice, and returns how many it has. If there are several, lists them, with
- * those of VMs apart so that they cannot crowd out their cause. */
+/* The subject gives the end of the newest outage, or else the present state, or else the last event. */
+static void summarize(const struct state *s, unsigned count, const struct notice *over, struct notice *last)
+{
+    char now[TEXT_SIZE] = "", text[TEXT_SIZE];
+
+    if (outage_newest_index(s) > (over != NULL ? over->index : 0)) {
+        outage_describe(s, now);
+    }
+    text_format(text, sizeof text, "%.340s (%u events)",
+                now[0] != '\0' ? now
+                : over != NULL ? over->text
+                               : last->text,
+                count);
+    text_copy(last->text, sizeof last->text, text);
+    last->why[0] = last->node[0] = last->subject[0] = '\0';
+}
+
+/* Sets *last to the job's last notice, and returns how many it has. If there are several, *last summarizes
+ * them, and they are listed, with those of VMs apart so that they cannot crowd out their cause. */
 static unsigned put_combined_notices(const struct state *s, const struct alert *al, const struct job *j,
                                      struct params *param, struct notice *last)
 {
@@ -143,27 +160,12 @@ static unsigned put_combined_notices(const struct state *s, const struct alert *
             count++;
         }
     }
-    if (over != NULL) { /* the recovery matters more than the events after it */
-        text_copy(last->text, sizeof last->text, over->text);
-    }
     if (count > 1) {
+        summarize(s, count, over, last);
         put_event_list(param, "CLUSTERD_EVENTS", &lists[0]);
         put_event_list(param, "CLUSTERD_VM_EVENTS", &lists[1]);
     }
     return count;
-}
-
-/* The subject gives the present state, or else the last event. */
-static void summarize(const struct state *s, unsigned count, struct notice *last)
-{
-    char now[TEXT_SIZE] = "", text[TEXT_SIZE];
-
-    if (s->outage.index != 0) {
-        outage_describe(s, now);
-    }
-    text_format(text, sizeof text, "%.340s (%u events)", now[0] != '\0' ? now : last->text, count);
-    text_copy(last->text, sizeof last->text, text);
-    last->why[0] = last->node[0] = last->subject[0] = '\0';
 }
 
 /* ---- running the program ---- */
@@ -198,9 +200,6 @@ int alerting_start_alert_program(struct jobs *js, struct run *r)
     if (count == 0 || masked.index != r->job.loss) {
         params_fini(&param);
         return RC_NOT_FOUND;
-    }
-    if (count > 1) {
-        summarize(js->local->st, count, &masked);
     }
     secret_mask_command(masked.text, sizeof masked.text);
     return run_with_params(js->runs, r, al, &masked, &param);
