@@ -218,6 +218,18 @@ static void find_user_of_event(const struct history_row *row, char user[LOGIN_SI
     }
 }
 
+static struct json_object *gap_to_json(const struct history_row *row)
+{
+    struct json_object *o = json_object_new_object();
+
+    view_put_int(o, "first_index", row->gap.first);
+    view_put_int(o, "last_index", row->gap.last);
+    view_put_time(o, "from", row->gap.from_ms);
+    view_put_time(o, "until", row->gap.until_ms);
+    view_put_text(o, "cause", row->gap.cause);
+    return o;
+}
+
 struct json_object *view_event(const struct history_row *row)
 {
     struct json_object *o = json_object_new_object();
@@ -234,6 +246,9 @@ struct json_object *view_event(const struct history_row *row)
     view_put_text(o, "text", row->text);
     view_put_text(o, "why", row->why);
     view_put_text(o, "user", user);
+    if (row->gap.last != 0) {
+        view_put(o, "gap", gap_to_json(row));
+    }
     return o;
 }
 
