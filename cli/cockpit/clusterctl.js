@@ -48,7 +48,7 @@ function partly(printed) {
  * @param {string[]} words
  * @returns {Promise<any>}
  */
-export function call(...words) {
+function readDocument(...words) {
     return new Promise((resolve, reject) => {
         spawn(words)
             .done((printed) => resolve(printed === "" ? {} : JSON.parse(printed)))
@@ -101,7 +101,7 @@ export function follow(words, each, ended) {
  * @param {string[]} words
  * @returns {Promise<any[]>}
  */
-export function lines(...words) {
+function readLines(...words) {
     return new Promise((resolve, reject) => {
         /** @type {any[]} */
         const all = [];
@@ -109,3 +109,9 @@ export function lines(...words) {
         follow(words, (value) => all.push(value), (error) => (error ? reject(error) : resolve(all)));
     });
 }
+
+/** @type {CallForDocument} readDocument(), with the result type of each command */
+export const call = readDocument;
+
+/** @type {CallForLines} */
+export const lines = readLines;

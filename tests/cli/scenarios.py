@@ -5,12 +5,14 @@ A transcript is a text file. A line "$ COMMAND" is run by sh (clusterctl is in i
 standard output), and what follows must be what it printed, then "[STATUS]" when that is not 0. A line "@ WORDS"
 goes to the cluster's standard input (cluster.c). A first line "# cluster" asks for a cluster ("# cluster new":
 one that is not created yet, without node3); without it none is there. Other lines that begin with "# " are remarks. Numbers that differ from run to run stand as N, T, TIME, UUID, MAC.
+All JSON and XML output must also match the schemas (tests/schema/conformance.py).
 
     scenarios.py [--update] [NAME…]      --update writes down what is printed now
 """
 import concurrent.futures
 import itertools
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -19,12 +21,14 @@ import tempfile
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.dirname(HERE))
+sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "../schema")]
 sys.dont_write_bytecode = True
 
+BUILD = os.environ.setdefault("top_builddir", os.getcwd())
+
+import conformance  # noqa: E402
 import hints  # noqa: E402
 
-BUILD = os.environ.get("top_builddir", os.getcwd())
 AT_ONCE = 4  # they mostly wait
 PATIENCE_S = 10
 NORMAL = [
@@ -87,8 +91,9 @@ class Cluster:
 
 
 def run(command, folder):
-    env = dict(os.environ, PATH=f"{BUILD}:{BUILD}/tests/cli:{HERE}:{os.environ['PATH']}", TZ="UTC", LC_ALL="C.UTF-8",
-               XML=os.path.join(HERE, "../../xml"), TESTS=HERE)
+    env = dict(os.environ, PATH=f"{HERE}/../schema/bin:{BUILD}:{BUILD}/tests/cli:{HERE}:{os.environ['PATH']}", TZ="UTC",
+               LC_ALL="C.UTF-8", XML=os.path.join(HERE, "../../xml"), TESTS=HERE, CLUSTERCTL=f"{BUILD}/clusterctl",
+               OUTPUTS=folder + ".outputs")
     done = subprocess.run(["sh", "-c", command], cwd=folder, env=env, stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
     text = done.stdout.decode("utf-8", "replace")
@@ -136,13 +141,33 @@ def play(lines, folder, update):
     return "".join(out)
 
 
+def schema_mismatches(outputs):
+    """Of what tests/schema/bin/clusterctl has kept in this directory."""
+    mismatches = set()
+    for path in pathlib.Path(outputs).glob("*.words"):
+        try:
+            conformance.check(path.read_text("utf-8", "replace").split("\0")[:-1], path.with_suffix("").read_text("utf-8"))
+        except conformance.Mismatch as mismatch:
+            mismatches.add(str(mismatch))
+    return sorted(mismatches)
+
+
 def scenario(path, update):
     wanted = hints.read(path)
     folder = tempfile.mkdtemp(prefix="cli.")
+    os.mkdir(folder + ".outputs")
     try:
         got = play(wanted.splitlines(), folder, update)
+        mismatches = schema_mismatches(folder + ".outputs")
     finally:
         shutil.rmtree(folder)
+        shutil.rmtree(folder + ".outputs")
+    for mismatch in mismatches:
+        print(mismatch)
+    return compare(path, wanted, got, update) and not mismatches
+
+
+def compare(path, wanted, got, update):
     if got == wanted:
         return True
     if update:

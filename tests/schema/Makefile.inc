@@ -1,0 +1,1 @@
+EXTRA_DIST += tests/schema/bin/clusterctl tests/schema/conformance.py
