@@ -35,6 +35,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/preview.js \
 	cli/cockpit/problems.js \
 	cli/cockpit/progress.js \
+	cli/cockpit/refresh.js \
 	cli/cockpit/rights.js \
 	cli/cockpit/run_operations.js \
 	cli/cockpit/run_task.js \

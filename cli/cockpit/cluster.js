@@ -5,6 +5,7 @@ import {element} from "./dom.js";
 import {notice} from "./notice.js";
 import {place} from "./parts.js";
 import {byCause, worstSeverity} from "./problems.js";
+import {keepCurrent} from "./refresh.js";
 import {administrativeAccess, loadRights} from "./rights.js";
 import {search} from "./search.js";
 import {connect, live, watch} from "./state.js";
@@ -74,17 +75,16 @@ function update(change) {
     if (!live.cluster) {
         return;
     }
-    if (change.error && !live.error) {
-        learnRights();
-    }
     if (change.cluster) {
         name.replaceChildren(element("bdi", {}, live.cluster.name));
         tools.update();
     }
     if (change.problems) { // show the count in the tab, so that it is visible in every view
+        const count = byCause(live.problems).length;
+
         wrong.className = `wrong ${worstSeverity()}`;
-        wrong.replaceChildren(...live.problems.length ? [` ${byCause(live.problems).length}`,
-            element("span", {class: "aloud"}, " problems")] : []);
+        wrong.replaceChildren(...count === 0 ? []
+            : [` ${count}`, element("span", {class: "aloud"}, count === 1 ? " problem" : " problems")]);
     }
     if (shown) {
         shown.update?.(change);
@@ -98,6 +98,10 @@ document.getElementById("header")?.append(name, search(), tools.element,
     element("nav", {"aria-label": "Cluster"}, ...tabs));
 watch(update);
 cockpit.addEventListener("locationchanged", () => navigate());
-administrativeAccess.addEventListener("changed", () => (live.error ? connect() : learnRights()));
 connect();
-learnRights();
+const rights = keepCurrent(learnRights);
+
+administrativeAccess.addEventListener("changed", () => {
+    live.error && connect();
+    rights.reload();
+});

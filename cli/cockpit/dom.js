@@ -56,6 +56,17 @@ export function svg(tag, attributes = {}, ...children) {
 }
 
 /**
+ * Makes `content` the only child, unless an equal one is shown. This preserves the focus and selected text.
+ * @param {Element} parent
+ * @param {Element|null} content
+ */
+export function redraw(parent, content) {
+    if (!parent.firstChild?.isEqualNode(content)) {
+        parent.replaceChildren(...content ? [content] : []);
+    }
+}
+
+/**
  * Keeps an element's children in sync with a list. Unchanged rows are not touched, which preserves focus and scrolling:
  *
  *     const draw = children(ul, () => {

@@ -6,20 +6,19 @@ import {hint} from "./hints.js";
 import {listing} from "./listing.js";
 import {remark} from "./parts.js";
 
-const REFRESH_MS = 30000; /* clusterd places the VMs of each zone for each answer */
+const POLL_MS = 30000; /* a forecast also depends on the wiring and on the storage, which are not in the journal */
 
 /** @param {Forecast} f */
 const scope = (f) => [!f.all_nodes && !f.zone && f.nodes.join(", "), f.condition && `if ${f.condition}`]
     .filter(Boolean).join(", ");
 
 export const forecasts = () => listing(/** @type {Listing<Forecast>} */ ({
-    title: "What would happen if", refreshMs: REFRESH_MS, empty: "There is no forecast now.",
+    title: "What would happen if", pollMs: POLL_MS, empty: "There is no forecast now.",
     async load() {
         const {zone_forecasts: zones, forecasts: others} = await call("quorum");
 
         return [...zones || [], ...others || []];
     },
-    isAffected: (change) => change.nodes.size > 0 || change.problems,
     key: (f) => `${f.title} ${scope(f)}`,
     columns: {
         Failure: (f) => [capitalized(f.title), remark(scope(f))],

@@ -3,10 +3,11 @@ import {offer, toolbar} from "./actions.js";
 import {button} from "./dialog.js";
 import {children, element} from "./dom.js";
 import {trouble} from "./hints.js";
-import {gently} from "./moments.js";
+import {heading, place} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
+import {live} from "./state.js";
 
 const FIRST_ROWS = 10, MORE_ROWS = 200;
-const REFRESH_MS = 3000;
 
 /**
  * @param {string} title
@@ -41,6 +42,7 @@ function tableRow(spec) {
 }
 
 /**
+ * Returns a card that follows the cluster's changes. Its cells and buttons may also depend on the live state.
  * @template T
  * @param {Listing<T>} spec
  * @returns {Part}
@@ -61,56 +63,47 @@ export function listing(spec) {
     const arrange = children(body, () => tableRow(spec));
     /** @type {T[]} */
     let items = [];
-    let limit = spec.rows || FIRST_ROWS, isOpen = true, isLoading = false, isStale = false;
+    let limit = spec.rows || FIRST_ROWS;
 
-    function draw() {
+    function drawRows() {
         const text = filter.value.toLowerCase();
-        const found = items.filter((item) => JSON.stringify(Object.values(Object(item))).toLowerCase().includes(text));
+        const found = text === "" ? items
+            : items.filter((item) => JSON.stringify(Object.values(Object(item))).toLowerCase().includes(text));
+        const shown = found.slice(0, limit);
 
-        arrange(found.slice(0, limit).map((item) => [spec.key(item), item]));
+        arrange(shown.map((item) => [spec.key(item), item]), new Set(shown.map(spec.key)));
         table.hidden = found.length === 0;
         filter.hidden = items.length <= FIRST_ROWS && text === "";
         more.hidden = found.length <= limit;
         more.textContent = `Show ${Math.min(found.length - limit, MORE_ROWS)} more`;
-        message.replaceChildren(found.length > 0 ? "" : text ? "Nothing matches the filter." : spec.empty);
+    }
+
+    function draw() {
+        drawRows();
+        message.replaceChildren(!table.hidden ? "" : filter.value ? "Nothing matches the filter." : spec.empty);
     }
 
     async function load() {
-        isStale = true;
-        if (isLoading) {
-            return;
+        try {
+            items = await spec.load();
+            draw();
+        } catch (error) {
+            items = live.error ? items : []; // old rows remain only while the whole page is marked as old
+            drawRows();
+            message.replaceChildren(trouble(/** @type {Error} */ (error)));
         }
-        for (isLoading = true; isStale && isOpen;) {
-            isStale = false;
-            try {
-                items = await spec.load();
-                draw();
-            } catch (error) {
-                message.replaceChildren(trouble(/** @type {Error} */ (error)));
-            }
-        }
-        isLoading = false;
     }
 
-    const loadSoon = gently(load, spec.refreshMs || REFRESH_MS);
-    const timer = spec.polls ? setInterval(() => cockpit.hidden || loadSoon(), REFRESH_MS) : undefined;
-
     more.hidden = true;
-    loadSoon();
     return {
         element: card(spec.title, tools.element, spec.intro, filter, table, message, more),
         update(change) {
-            tools.update();
-            if (change.command) {
-                load();
-            } else if (spec.isAffected?.(change) ?? change.cluster) {
-                loadSoon();
+            if (change.cluster || change.nodes.size + change.vms.size + change.volumes.size > 0) {
+                tools.update();
+                drawRows();
             }
         },
-        close() {
-            isOpen = false;
-            clearInterval(timer);
-        },
+        close: keepCurrent(load, spec).close,
     };
 }
 
@@ -141,6 +134,42 @@ export function tab(path, title, makeParts) {
 
             root.append(element("h2", {class: "aloud"}, title), ...parts.map((part) => part.element));
             return combined(...parts);
+        },
+    };
+}
+
+/**
+ * Returns the view of one object, at #/KIND/NAME/REST. While the object does not exist, the view only says so.
+ * @param {"vm"|"node"|"volume"} kind
+ * @param {string} title
+ * @param {{path: string, title: string}} parent the view that lists such objects
+ * @param {(root: HTMLElement, name: string, rest: string[]) => Shown} showExisting
+ * @returns {View}
+ */
+export function objectView(kind, title, parent, showExisting) {
+    return {
+        path: kind, title, parent: parent.path,
+        show(root, [name = "", ...rest]) {
+            /** @type {Shown} */
+            let shown = {};
+            /** @type {boolean|null} */
+            let existed = null;
+
+            /** @param {Change} [change] */
+            function update(change) {
+                if (existed === (existed = live[`${kind}s`].has(name))) {
+                    change && shown.update?.(change);
+                    return;
+                }
+                shown.close?.();
+                root.replaceChildren(...existed ? [] : [heading(title, name),
+                    element("section", {role: "alert"}, `${title} '${name}' does not exist. `,
+                        element("a", {href: place(parent.path)}, `Go to ${parent.title}`))]);
+                shown = existed ? showExisting(root, name, rest) : {};
+            }
+
+            update();
+            return {update, close: () => shown.close?.()};
         },
     };
 }

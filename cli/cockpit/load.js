@@ -3,7 +3,8 @@ import {call} from "./clusterctl.js";
 import {element, svg} from "./dom.js";
 import {card} from "./listing.js";
 import {when} from "./moments.js";
-import {memory} from "./parts.js";
+import {memory, size} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
 import {live} from "./state.js";
 
 const REFRESH_MS = 30000; /* the interval between samples */
@@ -14,7 +15,7 @@ const PERIODS = [
 ];
 
 /** @param {number} kib */
-const rate = (kib) => `${kib < 1024 ? `${Math.round(kib)} KiB` : memory(Math.round(kib / 1024))}/s`;
+const rate = (kib) => `${size(1024 * kib)}/s`;
 
 /**
  * A scale reaches at least `least`, so that a negligible load does not look large.
@@ -37,18 +38,16 @@ const FIGURES = [
  * @returns {() => void} stops the polling
  */
 export function watchLoad(words, show) {
-    let open = true;
-    const ask = async () => {
+    let isOpen = true;
+    const samples = keepCurrent(async () => {
         const document = await call("load", ...words).catch(() => ({}));
 
-        open && show(document);
-    };
-    const timer = setInterval(() => cockpit.hidden || ask(), REFRESH_MS);
+        isOpen && show(document);
+    }, {refreshMs: REFRESH_MS, pollMs: REFRESH_MS});
 
-    ask();
     return () => {
-        open = false;
-        clearInterval(timer);
+        isOpen = false;
+        samples.close();
     };
 }
 

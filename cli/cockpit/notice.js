@@ -1,7 +1,8 @@
 /* notice.js - the banner that explains why the page cannot show the cluster's current state, and what to do. */
-import {element} from "./dom.js";
+import {element, redraw} from "./dom.js";
 import {when} from "./moments.js";
-import {live} from "./state.js";
+import {counted, nodeNames} from "./parts.js";
+import {hasQuorum, live} from "./state.js";
 
 const place = /** @type {HTMLElement} */ (document.getElementById("notice"));
 
@@ -24,20 +25,35 @@ function remedies({code, hint}) {
         .filter((text) => text).map((text) => element("p", {}, text));
 }
 
-/** @param {Change} change */
-export function notice(change) {
-    const error = live.error;
-
-    if (!change.error) {
-        return;
-    }
-    document.body.classList.toggle("old", error !== null && live.cluster !== null);
-    place.replaceChildren(...!error ? [] : [element("section", {class: "notice"},
+/** @param {import("./clusterctl.js").Refusal} error */
+function failure(error) {
+    return element("section", {class: "notice"},
         element("h2", {}, error.code === "not-found" ? "clusterctl was not found" : error.message),
         ...remedies(error),
         live.cluster && element("p", {}, `This page shows the cluster as of ${live.seen && when(live.seen)}. `,
             "It updates automatically when clusterd responds again."),
         error.code === "unreachable" && element("button", {
             onclick: () => cockpit.jump("/system/services#/clusterd.service"),
-        }, "View the clusterd service"))]);
+        }, "View the clusterd service"));
+}
+
+/** @param {Cluster} cluster */
+function noQuorum({votes, expected_votes: expected, quorum}) {
+    const unknown = [...live.nodes.values()].filter((node) => node.state === "unknown").map((node) => node.name);
+
+    return element("section", {class: "notice no-quorum"},
+        element("h2", {}, "No quorum",
+            votes < quorum && `: ${votes} of ${counted(expected, "vote")} present, ${quorum} needed`),
+        element("p", {}, unknown.length > 0 && `The state of ${nodeNames(unknown)} and ${
+            unknown.length === 1 ? "its" : "their"} VMs is unknown. `,
+        "Until quorum returns, nothing can be changed, no VM restarts, and this page may be out of date."));
+}
+
+/** @param {Change} change */
+export function notice({error, cluster, nodes}) {
+    if (!error && !cluster && nodes.size === 0) {
+        return;
+    }
+    document.body.classList.toggle("old", live.error !== null && live.cluster !== null);
+    redraw(place, live.error ? failure(live.error) : live.cluster && !hasQuorum() ? noQuorum(live.cluster) : null);
 }

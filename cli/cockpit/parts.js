@@ -1,6 +1,10 @@
 /* parts.js - small components that several views share: links, menus, states and sizes. */
 import {actions} from "./actions.js";
 import {element} from "./dom.js";
+import {live} from "./state.js";
+
+const NAMED_NODES = 3; /* more nodes are only counted */
+const SIZE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
 
 /**
  * Returns a view's URL: place("vm", "web1") is "#/vm/web1". Names may contain any characters.
@@ -44,6 +48,21 @@ export function facts(all) {
 /** @param {string|null|undefined} text is shown below a value in a table */
 export const remark = (text) => text && element("small", {}, text);
 
+/**
+ * Lists nodes that had some property when they were last reachable. Those that are now unknown are named apart.
+ * @param {string[]} names
+ */
+export function nodeList(names) {
+    const isUnknown = (/** @type {string} */ name) => live.nodes.get(name)?.state === "unknown";
+    const known = names.filter((name) => !isUnknown(name)), unknown = names.filter(isUnknown);
+
+    return element("span", {}, ...known.length > NAMED_NODES ? [counted(known.length, "node")] : links("node", known),
+        names.length === 0 && "no node", remark(unknown.length > 0 ? `unknown: ${nodeNames(unknown)}` : null));
+}
+
+/** @param {string[]} names */
+export const nodeNames = (names) => (names.length > NAMED_NODES ? counted(names.length, "node") : names.join(", "));
+
 /** @param {number} n @param {string} noun */
 export const counted = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? "" : "s"}`;
 
@@ -72,9 +91,9 @@ export function menu(kind, name) {
 /** The severity of each state, used as its CSS class. */
 const WEIGHT = {
     online: "good", running: "good", active: "good", done: "good", ready: "good", up: "good",
-    offline: "bad", unclean: "bad", fencing: "bad", failed: "bad", unknown: "bad", failing: "bad", "timed-out": "bad",
-    joining: "busy", starting: "busy", stopping: "busy", saving: "busy", restoring: "busy", migrating: "busy",
-    draining: "busy", waking: "busy", asleep: "off", queued: "busy", waiting: "busy",
+    offline: "bad", unclean: "bad", fencing: "bad", failed: "bad", unknown: "unknown", failing: "bad",
+    "timed-out": "bad", joining: "busy", starting: "busy", stopping: "busy", saving: "busy", restoring: "busy",
+    migrating: "busy", draining: "busy", waking: "busy", asleep: "off", queued: "busy", waiting: "busy",
     ok: "good", receiving: "good", behind: "bad", unproven: "bad", new: "busy", copying: "busy",
     removing: "busy", partial: "bad", drained: "off", paused: "off", suspended: "off",
     refused: "bad", overdue: "bad", damaged: "bad", "in progress": "busy", frozen: "bad", hung: "bad",
@@ -98,16 +117,43 @@ export function state(word) {
     return element("span", {class: `state ${weight}`}, word);
 }
 
-/** @param {number} mib */
-export function memory(mib) {
-    return mib < 1024 || (mib < 10240 && mib % 1024) ? `${mib} MiB`
-        : mib < 1048576 ? `${Math.round(mib / 102.4) / 10} GiB` : `${Math.round(mib / 104857.6) / 10} TiB`;
+/** @param {Vm|ClusterNode} object has a last known state only while its state is unknown */
+export const lastKnown = ({last_known_state: word}) => (word ? `last known: ${word}` : "");
+
+/**
+ * Renders the state of a VM or node, with the last known state beside an unknown one.
+ * @param {Vm|ClusterNode} object
+ */
+export function stateOf(object) {
+    return element("span", {}, state("wanted" in object ? shownState(object) : object.state), " ",
+        lastKnown(object) && element("span", {class: "last-known"}, lastKnown(object)));
 }
 
-/** @param {number} bytes */
+/** @type {Record<string, string>} */
+const UNKNOWN_REASONS = {
+    "no-quorum": "its node is unreachable", "node-lost": "its node is lost, and not fenced yet",
+    storage: "it hangs without its disks", frozen: "its QEMU does not respond",
+    "not-reported": "its node does not report it",
+};
+
+/** @param {Vm} vm */
+export const whyUnknown = (vm) => UNKNOWN_REASONS[vm.unknown_reason || ""] || "";
+
+/**
+ * Formats a size as clusterctl does (size_text() in clusterd/common/units.c).
+ * @param {number} bytes
+ */
 export function size(bytes) {
-    return memory(Math.round(bytes / 1048576));
+    let value = Math.round(bytes), unit = 0;
+
+    for (; value >= 1024 && unit + 1 < SIZE_UNITS.length; unit++) {
+        value = Math.floor(value) / 1024;
+    }
+    return `${Math.round(10 * value) / 10} ${SIZE_UNITS[unit]}`;
 }
+
+/** @param {number} mib */
+export const memory = (mib) => size(mib * 1024 * 1024);
 
 /** @param {number} share from 0 to 1 @param {string} text */
 export function meter(share, text) {

@@ -1,25 +1,26 @@
 /* picture.js - draws each node's memory as a frame, with one block per VM. All nodes share one scale, so that an
    imbalance is visible with 3 nodes or 64. The blocks of a kind form one SVG path, so thousands of VMs draw quickly. */
+import {actions} from "./actions.js";
 import {children, element, svg} from "./dom.js";
 import {watchLoad} from "./load.js";
-import {counted, link, memory, menu, state} from "./parts.js";
-import {everything, live} from "./state.js";
+import {counted, lastKnown, link, memory, menu, shownState, state, stateOf} from "./parts.js";
+import {everything, hasQuorum, live} from "./state.js";
 
 const ROOMY = 12; /* with more nodes, each gets a single compact line */
 const LABEL = 1 / 24; /* a block narrower than this fraction of the widest frame gets no name */
 const EDGE = 1 / 48; /* a block narrower than this gets no separator line */
 
-const kinds = /** @type {const} */ (["here", "busy", "lost", "coming"]);
+const kinds = /** @type {const} */ (["here", "busy", "lost", "unknown", "coming"]);
 
 /** @typedef {{vm: Vm, from: number, to: number, kind: typeof kinds[number]}} Block from and to are in MiB */
 
 /** @param {Vm} vm */
 const home = (vm) => vm.node || (vm.state === "unknown" ? vm.owner : null);
 
-/** @param {Vm} vm */
-function kind({state: s}) {
-    return s === "running" ? "here" : s === "unknown" || s === "paused" || s === "failed" ? "lost" : "busy";
-}
+/** @type {Record<string, Block["kind"]>} the kind of block for each state that is not "busy" */
+const KINDS = {
+    running: "here", sleeping: "here", paused: "lost", failed: "lost", frozen: "lost", hung: "lost", unknown: "unknown",
+};
 
 /** Indexes the VMs and incoming operations by node, so that a change redraws only the affected nodes. */
 function places() {
@@ -78,7 +79,7 @@ function places() {
                 const vm = live.vms.get((coming ? live.operations.get(name)?.vm : name) || "");
 
                 if (vm && !(coming && home(vm) === node)) {
-                    all.push({vm, kind: coming ? "coming" : kind(vm)});
+                    all.push({vm, kind: coming ? "coming" : KINDS[shownState(vm)] || "busy"});
                 }
             }
             all.sort((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind) ||
@@ -94,12 +95,13 @@ function path(blocks, which) {
 }
 
 /**
- * Returns the SVG path of the separators between running VMs' blocks, which have no outline of their own.
+ * Returns the SVG path of the separators between the blocks that have no outline of their own.
  * @param {Block[]} blocks
  * @param {number} narrow blocks up to this size in MiB get no separator
  */
 function edges(blocks, narrow) {
-    return blocks.filter((b) => b.kind === "here" && b.to - b.from > narrow).map((b) => `M${b.to} 0V1`).join("");
+    return blocks.filter((b) => ["here", "unknown"].includes(b.kind) && b.to - b.from > narrow)
+        .map((b) => `M${b.to} 0V1`).join("");
 }
 
 /** Creates the frame that shows one node's memory. */
@@ -124,8 +126,8 @@ function frame() {
     function point(event) {
         const b = under(event);
 
-        box.title = !b ? ""
-            : `${b.vm.name}: ${b.kind === "coming" ? "incoming" : b.vm.state}, ${memory(b.vm.memory_mib)}`;
+        box.title = !b ? "" : `${b.vm.name}: ${[b.kind === "coming" ? "incoming" : shownState(b.vm), lastKnown(b.vm),
+            memory(b.vm.memory_mib)].filter(Boolean).join(", ")}`;
     }
 
     /** @param {MouseEvent} event */
@@ -159,16 +161,24 @@ function frame() {
     };
 }
 
+/** @param {ClusterNode} n */
+function nodeStates(n) {
+    if (n.state !== "unknown" && (n.power === "asleep" || n.power === "waking")) { // offline, but not from a failure
+        return [state(n.power)];
+    }
+    return n.mode === "active" ? [stateOf(n)] : n.state === "online" ? [state(n.mode)] : [stateOf(n), state(n.mode)];
+}
+
 /** @param {string} name */
 function row(name) {
     const head = element("div", {class: "head"}), text = element("span", {class: "amount"});
     const cpus = element("div", {class: "bar"}), cpusText = element("span", {class: "amount"});
-    const box = frame();
+    const box = frame(), tools = menu("node", name);
 
     return {
         element: element("li", {}, head, element("div", {class: "memory"}, box.element, text),
             element("div", {class: "cpus"}, cpus, cpusText),
-            element("div", {class: "tools"}, menu("node", name))),
+            element("div", {class: "tools"}, tools)),
         /**
          * @param {ClusterNode} n
          * @param {Block[]} blocks
@@ -179,17 +189,15 @@ function row(name) {
             const normal = n.state === "online" && n.mode === "active";
 
             this.element.className = normal ? "" : `not ${n.state} ${n.mode}`;
-            head.replaceChildren(link("node", name), n.state !== "online" || n.mode === "active" ? state(n.state) : "",
-                n.mode !== "active" ? state(n.mode) : "");
-            if (n.power === "asleep" || n.power === "waking") { // offline, but not because of a failure
-                head.replaceChildren(link("node", name), state(n.power));
-            }
+            head.replaceChildren(link("node", name), ...nodeStates(n));
+            tools.style.visibility = actions("node", name) ? "" : "hidden";
             box.draw(blocks, n.memory_mib, widest.memory);
-            text.textContent = `${memory(n.memory_used_mib)} of ${memory(n.memory_mib)}, ` +
-                `${n.vms} ${n.vms === 1 ? "VM" : "VMs"}`;
+            text.textContent = `${n.state === "unknown" ? "last known: " : ""}${memory(n.memory_used_mib)} of ` +
+                `${memory(n.memory_mib)}, ${counted(n.vms, "VM")}`;
             cpus.style.setProperty("--used", `${100 * (load?.cpu ?? 0) / widest.cpus}%`);
             cpus.style.setProperty("--all", `${100 * n.cpus / widest.cpus}%`);
-            cpusText.textContent = load ? `${load.cpu.toFixed(1)} of ${n.cpus} CPUs in use` : counted(n.cpus, "CPU");
+            cpusText.textContent = load ? `${load.cpu.toFixed(1)} of ${counted(n.cpus, "CPU")} in use`
+                : counted(n.cpus, "CPU");
             cpus.title = `VMs have ${counted(n.cpus_used, "vCPU")}.`;
         },
     };
@@ -203,12 +211,14 @@ function zoneRow() {
         /** @param {ClusterNode[]} nodes */
         set(nodes) {
             const online = nodes.filter((n) => n.state === "online");
+            const unknown = nodes.filter((n) => n.state === "unknown").length;
             const sum = (/** @type {"memory_mib"|"memory_used_mib"} */ key) =>
                 memory(online.reduce((total, n) => total + n[key], 0));
 
             item.replaceChildren(element("h3", {}, nodes[0].zone ? `Zone ${nodes[0].zone}` : "No zone"),
-                element("span", {class: online.length < nodes.length ? "bad" : "note"},
-                    `${online.length} of ${counted(nodes.length, "node")} online`),
+                element("span", {class: online.length + unknown < nodes.length ? "bad" : "note"},
+                    `${online.length} of ${counted(nodes.length, "node")} online`,
+                    unknown > 0 && `, ${unknown} unknown`),
                 online.length > 0 ? element("span", {class: "note"},
                     `${sum("memory_used_mib")} of ${sum("memory_mib")} allocated`) : "");
         },
@@ -253,7 +263,7 @@ export function picture(chosen = () => true) {
     });
     /** @type {Map<string, Load>} */
     let loads = new Map();
-    let scale = "";
+    let scale = "", hadQuorum = hasQuorum();
 
     const part = {
         element: list,
@@ -272,6 +282,9 @@ export function picture(chosen = () => true) {
             const used = on.reduce((sum, n) => sum + n.memory_used_mib, 0);
             const there = on.reduce((sum, n) => sum + n.memory_mib, 0);
 
+            if (hadQuorum !== (hadQuorum = hasQuorum())) { // it decides which nodes have a menu
+                touched = new Set(live.nodes.keys());
+            }
             if (!touched.size) {
                 return;
             }

@@ -4,7 +4,7 @@ import {button} from "./dialog.js";
 import {children, element} from "./dom.js";
 import {hint} from "./hints.js";
 import {link} from "./parts.js";
-import {live} from "./state.js";
+import {hasQuorum, live} from "./state.js";
 
 /** `first` is the number of problems shown until the user expands the group. */
 const GROUPS = [
@@ -94,7 +94,8 @@ function row(item = element("li")) {
         element: item,
         /** @param {Problem} p */
         set(p) {
-            if (drawn !== (drawn = `${p.text}\n${p.impact}\n${p.hint}`)) { // otherwise its buttons would lose the focus
+            // An unchanged row stays, so that its buttons keep the focus.
+            if (drawn !== (drawn = `${p.text}\n${p.impact}\n${p.hint}\n${hasQuorum()}`)) {
                 item.replaceChildren(element("p", {class: "text"}, ...said(p)),
                     p.impact ? element("p", {class: "impact"}, capitalized(p.impact)) : "", hint(p.hint));
             }

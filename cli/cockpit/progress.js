@@ -4,9 +4,12 @@ import {element} from "./dom.js";
 import {hint, trouble} from "./hints.js";
 import {seconds} from "./moments.js";
 import {state} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
 import {live, watch} from "./state.js";
 
-const ROWS_MAX = 200;
+const ROWS_MAX = 200; /* of a longer list, the operations that are done are only counted */
+const RESULTS_MS = 500;
+const STATES = ["done", "failed", "timed-out", "cancelled", "finished", "running", "queued"];
 
 /**
  * Describes an operation as clusterctl does: "web1: live-migrate node1 -> node2"
@@ -18,12 +21,35 @@ export function describe(op) {
     return `${op.vms?.join(", ") || op.vm || op.node || op.volume || op.fence || ""}: ${op.kind}${way || ""}`;
 }
 
+/**
+ * Whether the operation has finished: the live state is recent enough to include it, but no longer lists it.
+ * @param {string} id
+ */
+const isOver = (id) => live.cluster !== null && live.cluster.index >= Number(id) && !live.operations.has(id);
+
+/**
+ * @param {Operation} op is only "finished" until its result has been read
+ * @returns {string}
+ */
+const stateWord = (op) => (!op.ended && isOver(op.id) ? "finished" : op.state);
+
+/**
+ * Counts the operations in each state: "VMs: 3 done, 1 running". There is no total, because more may begin.
+ * @param {Operation[]} operations
+ */
+function tally(operations) {
+    const words = operations.map(stateWord), subject = operations.every((op) => op.vm) ? "VMs: " : "Operations: ";
+
+    return subject + STATES.filter((word) => words.includes(word))
+        .map((word) => `${words.filter((one) => one === word).length.toLocaleString()} ${word}`).join(", ");
+}
+
 /** @param {Operation} op */
 function row(op) {
-    const part = op.state === "running" && op.progress !== null ? op.progress : null;
+    const word = stateWord(op), part = word === "running" ? op.progress : null;
 
     return element("li", {class: op.parent ? "part" : null},
-        element("span", {class: "what"}, describe(op)), " ", state(op.state),
+        element("span", {class: "what"}, describe(op)), " ", state(word),
         part !== null && element("progress", {value: part, "aria-label": describe(op)}, `${Math.round(part * 100)} %`),
         op.ended && ` after ${seconds(Date.parse(op.ended) - Date.parse(op.started))}`,
         op.warning && element("p", {}, `Warning: ${op.warning}`),
@@ -39,12 +65,6 @@ function remarks({blocked = [], remedies = []}) {
 }
 
 /**
- * Whether the operation has finished: the live state is recent enough to include it, but no longer lists it.
- * @param {string} id
- */
-const isOver = (id) => live.cluster !== null && live.cluster.index >= Number(id) && !live.operations.has(id);
-
-/**
  * Shows the operations in `root` until they have finished.
  * @param {HTMLElement} root
  * @param {Operation[]} begun
@@ -54,21 +74,32 @@ const isOver = (id) => live.cluster !== null && live.cluster.index >= Number(id)
 export function follow(root, begun, ended) {
     /** @type {Map<string, Ended|null>} finished operations by ID; null if the result is no longer known */
     const ends = new Map();
-    const list = element("ul", {class: "begun"}), rest = element("p"), said = element("div");
+    /** @type {Map<string|null, Map<string, Operation>>} the parts of each operation; the status omits finished ones */
+    const parts = new Map(begun.map((op) => [op.id, new Map()]));
+    const count = element("p", {class: "tally"}), list = element("ul", {class: "begun"});
+    const rest = element("p"), said = element("div");
     let asking = false;
 
-    function draw() {
-        /** @type {Operation[]} */
-        const rows = [];
+    /** @param {Iterable<Operation>} operations of which only the parts are kept */
+    function remember(operations) {
+        for (const op of operations) {
+            const siblings = parts.get(op.parent);
 
-        for (const op of begun) {
-            const end = ends.get(op.id);
-
-            rows.push(end || live.operations.get(op.id) || op,
-                ...(end?.operations || [...live.operations.values()].filter((part) => part.parent === op.id)));
+            if (siblings && !siblings.get(op.id)?.ended) {
+                siblings.set(op.id, op);
+            }
         }
-        list.replaceChildren(...rows.slice(0, ROWS_MAX).map(row));
-        rest.textContent = rows.length > ROWS_MAX ? `and ${rows.length - ROWS_MAX} more` : "";
+    }
+
+    function draw() {
+        const rows = begun.flatMap((op) =>
+            [ends.get(op.id) || live.operations.get(op.id) || op, ...parts.get(op.id)?.values() || []]);
+        const counted = rows.length > begun.length ? rows.filter((op) => parts.has(op.parent)) : rows;
+        const shown = rows.length > ROWS_MAX ? rows.filter((op) => op.state !== "done").slice(0, ROWS_MAX) : rows;
+
+        count.textContent = rows.length > 1 ? tally(counted) : "";
+        list.replaceChildren(...shown.map(row));
+        rest.textContent = rows.length > shown.length ? `and ${rows.length - shown.length} more` : "";
     }
 
     /** @param {string[]} ids finished operations, queried in one call because there may be thousands */
@@ -79,6 +110,7 @@ export function follow(root, begun, ended) {
                 await call("ops", "wait", ...ids);
 
             operations.forEach((op) => ends.set(op.id, op));
+            remember(operations.flatMap((op) => op.operations || []));
             said.append(...operations.flatMap(remarks), ...errors.map(trouble));
         } catch (error) {
             said.append(trouble(/** @type {Error} */ (error)));
@@ -91,6 +123,7 @@ export function follow(root, begun, ended) {
     function look() {
         const over = begun.map((op) => op.id).filter((id) => !ends.has(id) && isOver(id));
 
+        remember(live.operations.values());
         draw();
         if (over.length > 0 && !asking) {
             asking = true;
@@ -101,9 +134,21 @@ export function follow(root, begun, ended) {
         }
     }
 
-    const stop = watch(look);
+    const stopWatching = watch(look);
+    const results = keepCurrent(async () => {
+        /** @type {{operations: Operation[]}} */
+        const {operations} = await call("ops", "list", "--all").catch(() => ({operations: []}));
 
-    root.append(list, rest, said);
+        remember(operations.filter((op) => op.ended));
+        draw();
+    }, {refreshMs: RESULTS_MS});
+
+    function stop() {
+        stopWatching();
+        results.close();
+    }
+
+    root.append(count, list, rest, said);
     look();
     return stop;
 }

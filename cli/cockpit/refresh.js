@@ -4,8 +4,8 @@
        ...
        rules.close();
 
-   The status cannot tell which answers a change has outdated, so every change repeats the load. The pause between two
-   loads grows with their duration, which limits the work that an open page causes in a large cluster. */
+   The status cannot tell which answers a change has outdated, so every change repeats the load. While changes keep
+   coming, the pause between loads grows to ten times their duration. This limits a page's cost in a large cluster. */
 import {hasQuorum, live, watch} from "./state.js";
 
 const PAUSE_MS = 2000, PAUSE_MAX_MS = 30000;
@@ -32,12 +32,13 @@ const isOutdating = ({cluster, problems, error, nodes, vms, volumes}) =>
  * @param {Pace} [pace]
  * @returns {{reload: () => void, close: () => void}} reload() ends the pause too
  */
-export function keepCurrent(load, {refreshMs = PAUSE_MS, pollMs} = {}) {
+export function keepCurrent(load, pace = {}) {
+    const {refreshMs = PAUSE_MS, pollMs = Infinity} = pace;
     let isOpen = true, isLoading = false, isOutdated = true, isUrgent = true, hadQuorum = hasQuorum();
-    let ended = 0, pause = 0, timer = 0;
+    let ended = 0, pause = 0, longestPause = PAUSE_MS, timer = 0;
 
     function schedule() {
-        const wait = isUrgent ? 0 : ended + Math.max(pause, isOutdated ? 0 : pollMs ?? Infinity) - performance.now();
+        const wait = isUrgent ? 0 : ended + Math.max(pause, isOutdated ? 0 : pollMs) - performance.now();
 
         clearTimeout(timer);
         if (!isOpen || isLoading || wait === Infinity) {
@@ -50,19 +51,18 @@ export function keepCurrent(load, {refreshMs = PAUSE_MS, pollMs} = {}) {
         }
     }
 
-    async function run() {
+    function run() {
         const began = performance.now();
 
+        longestPause = began - ended > 2 * pause ? PAUSE_MS : Math.min(2 * longestPause, PAUSE_MAX_MS);
         isLoading = true;
         isOutdated = isUrgent = false;
-        try {
-            await load();
-        } finally {
+        load().finally(() => {
             ended = performance.now();
-            pause = Math.max(refreshMs, Math.min(PAUSE_PER_LOAD_MS * (ended - began), PAUSE_MAX_MS));
+            pause = Math.max(refreshMs, Math.min(PAUSE_PER_LOAD_MS * (ended - began), longestPause));
             isLoading = false;
             schedule();
-        }
+        });
     }
 
     function reload() {

@@ -10,10 +10,19 @@ export const administrativeAccess = cockpit.permission({admin: true});
 let grants = [];
 let user = "";
 
+/**
+ * Returns what to assume if the roles cannot be read. The known ones remain valid unless the user was denied access.
+ * @param {import("./clusterctl.js").Refusal} error
+ * @returns {{user: string, grants: typeof grants}}
+ */
+function assumed({code}) {
+    return user && !["denied", "access-denied"].includes(code) ? {user, grants}
+        : {user: "", grants: [{level: administrativeAccess.allowed === false ? "view" : "admin", vms: null}]};
+}
+
 /** Asks for the user's roles, and returns whether they have changed. */
 export async function loadRights() {
-    const mine = await call("role", "mine").catch(() => // clusterd is unreachable
-        ({user: "", grants: [{level: administrativeAccess.allowed === false ? "view" : "admin", vms: null}]}));
+    const mine = await call("role", "mine").catch(assumed);
     const hasChanged = JSON.stringify(grants) !== JSON.stringify(mine.grants);
 
     ({grants, user} = mine);

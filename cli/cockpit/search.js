@@ -1,8 +1,8 @@
 /* search.js - the header's search over VMs, nodes, volumes, tags, zones and the VMs' IP addresses. */
 import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
-import {place} from "./parts.js";
-import {live} from "./state.js";
+import {place, state, stateOf} from "./parts.js";
+import {live, watch} from "./state.js";
 
 const SHOWN = 10;
 
@@ -46,6 +46,13 @@ function find(text) {
     return [...found.filter(isExact), ...found.filter((e) => !isExact(e))];
 }
 
+/** @param {Entry["kind"]} kind @param {string} name */
+function stateOfEntry(kind, name) {
+    const object = live[`${kind}s`].get(name);
+
+    return object && ("path" in object ? state(object.state) : stateOf(object));
+}
+
 export function search() {
     const input = element("input",
         {type: "search", placeholder: "Search VMs, nodes, IPs, tags", "aria-label": "Search the cluster"});
@@ -58,7 +65,8 @@ export function search() {
         results.hidden = text === "";
         results.replaceChildren(...found.slice(0, SHOWN).map(({kind, name, details}) =>
             element("a", {href: place(kind, name)}, element("bdi", {}, name),
-                element("span", {class: "note"}, [KINDS[kind], ...details].join(" · ")))),
+                element("span", {class: "note"}, [KINDS[kind], ...details].join(" · ")),
+                element("small", {}, stateOfEntry(kind, name)))),
         element("p", {class: "note", role: "status"},
             found.length > SHOWN ? `and ${(found.length - SHOWN).toLocaleString()} more`
                 : found.length === 0 && "Nothing matches."));
@@ -82,6 +90,11 @@ export function search() {
         }
     }
 
+    watch(({nodes, vms, volumes}) => {
+        if (nodes.size + vms.size + volumes.size > 0 && document.activeElement === input && !form.matches(":active")) {
+            draw();
+        }
+    });
     input.oninput = draw;
     input.onfocus = async () => {
         await loadAddresses();

@@ -3,8 +3,8 @@ import {call, lines} from "./clusterctl.js";
 import {element} from "./dom.js";
 import {trouble} from "./hints.js";
 import {card} from "./listing.js";
-import {gently} from "./moments.js";
 import {place} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
 import {finishedOperations, groupIntoTasks, taskList} from "./tasks.js";
 
 const TASKS = 10;
@@ -16,35 +16,26 @@ const TASKS = 10;
  */
 export function story(kind, name) {
     const why = element("pre"), tasks = taskList(), failed = element("div");
-    let goes = true;
 
-    const ask = gently(async () => {
+    async function load() {
         try {
             const [{text}, events, finished] = await Promise.all(
                 [call("explain", kind, "--", name), lines("events", `--${kind}`, name), finishedOperations()]);
 
-            if (goes) {
-                why.textContent = text;
-                tasks.draw(groupIntoTasks(events, finished).slice(0, TASKS));
-                failed.replaceChildren();
-            }
+            why.textContent = text;
+            tasks.draw(groupIntoTasks(events, finished).slice(0, TASKS));
+            failed.replaceChildren();
         } catch (error) {
+            why.textContent = "";
             failed.replaceChildren(trouble(/** @type {Error} */ (error)));
         }
-    });
+    }
 
-    ask();
     return {
         element: element("div", {},
             card("Recent events", element("a", {href: place("events", kind, name)}, "View all events"), tasks.element),
             card("Explanation", null, failed, why)),
-        update: (change) => {
-            if (change.cluster || change.nodes.size > 0 || change[kind === "vm" ? "vms" : "nodes"].has(name)) {
-                ask();
-            }
-        },
-        close: () => {
-            goes = false;
-        },
+        update() {},
+        close: keepCurrent(load).close,
     };
 }

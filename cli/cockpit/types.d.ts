@@ -35,11 +35,6 @@ declare const cockpit: {
     transport: {host: string; wait(then: () => void): void};
 };
 
-interface SharedDetails {
-    get(): Promise<VmDetails>;
-    expire(): void;
-}
-
 /** The changes since a view's last update. Each set has the names (or IDs) of added, changed and removed objects. */
 interface Change {
     /** live.error or live.seen changed: the state has become outdated, or is current again. */
@@ -196,12 +191,9 @@ interface Listing<T> {
     /** The number of rows shown at first. */
     rows?: number;
     load(): Promise<T[]>;
-    /** Whether to load again. The default is after any change of the cluster. */
-    isAffected?(change: Change): boolean;
-    /** The shortest time between two loads. */
+    /** See Pace in refresh.js. */
     refreshMs?: number;
-    /** The data also changes while the cluster's state does not. */
-    polls?: boolean;
+    pollMs?: number;
     key(item: T): string;
     columns: Record<string, (item: T) => Cell | Cell[]>;
     buttons?(item: T): Cell;

@@ -4,15 +4,15 @@ import {children, element} from "./dom.js";
 import {forecasts} from "./forecasts.js";
 import {hint} from "./hints.js";
 import {combined} from "./listing.js";
-import {link, place, shownState, size, state} from "./parts.js";
+import {counted, link, place, shownState, size, state} from "./parts.js";
 import {picture} from "./picture.js";
 import {problems} from "./problems.js";
-import {everything, live} from "./state.js";
+import {everything, hasQuorum, live} from "./state.js";
 
 const OPERATIONS = 20; /* the maximum number of operations shown */
 
 const LEGEND = [["here", "running"], ["busy", "starting, stopping or migrating"], ["coming", "incoming"],
-    ["lost", "paused, failed or unknown"], ["mean", "average of all nodes"]];
+    ["lost", "paused, hung or failed"], ["unknown", "unknown"], ["mean", "average of all nodes"]];
 
 /** Describes the votes, as `clusterctl quorum` does. */
 function votes() {
@@ -20,19 +20,32 @@ function votes() {
 
     return [
         c.quorate ? element("strong", {}, "Quorate") : element("strong", {class: "bad"}, "NO QUORUM"),
-        `: ${c.votes} of ${c.expected_votes} votes present, ${c.quorum} needed`,
+        `: ${c.votes} of ${counted(c.expected_votes, "vote")} present, ${c.quorum} needed`,
         c.outlook && `; ${c.outlook}`,
     ];
 }
 
-/** Returns the number of VMs in each state, most frequent first, as links to the filtered VM list. */
-function counts() {
+/**
+ * Counts the words, and returns the most frequent first.
+ * @param {string[]} words
+ */
+function tally(words) {
     /** @type {Map<string, number>} */
     const all = new Map();
 
-    live.vms.forEach((vm) => all.set(shownState(vm), (all.get(shownState(vm)) || 0) + 1));
-    return [...all].sort((a, b) => b[1] - a[1]).map(([word, n]) =>
-        element("a", {href: `${place("vms")}?state=${word}`}, state(word), ` ${n.toLocaleString()}`));
+    words.forEach((word) => all.set(word, (all.get(word) || 0) + 1));
+    return [...all].sort((a, b) => b[1] - a[1]);
+}
+
+/** Returns the number of VMs in each state, as links to the filtered VM list. */
+function counts() {
+    const vms = [...live.vms.values()];
+    const lastKnown = tally(vms.flatMap((vm) => vm.last_known_state || []))
+        .map(([word, n]) => `${n.toLocaleString()} ${word}`).join(", ");
+
+    return tally(vms.map(shownState)).map(([word, n]) => element("span", {},
+        element("a", {href: `${place("vms")}?state=${word}`}, state(word), ` ${n.toLocaleString()}`), " ",
+        word === "unknown" && lastKnown && element("span", {class: "last-known"}, `last known: ${lastKnown}`)));
 }
 
 /** @param {string} title @param {string} text @param {string} place in the table of actions */
@@ -108,7 +121,7 @@ export const overview = {
         const under_way = element("section", {}, element("h2", {}, "Operations in progress"), operations, rest);
         const storage = element("section", {}, element("h2", {}, "Volumes"), volumes);
         const drawOperations = children(operations, operation), drawVolumes = children(volumes, volume);
-        let advised = "";
+        let advised = "", hadQuorum = hasQuorum();
 
         root.append(wrong.element, element("section", {class: "summary"}, calm, quorum, room, advice), todo,
             element("section", {class: "picture"}, element("h2", {}, "Nodes"), summary, nodes.element,
@@ -139,7 +152,9 @@ export const overview = {
                 todo.hidden = !todo.hasChildNodes();
             }
             if (change.operations.size || change.cluster) {
-                drawOperations([...live.operations].slice(0, OPERATIONS));
+                const shown = [...live.operations].slice(0, OPERATIONS);
+
+                drawOperations(shown, new Set(hadQuorum === hasQuorum() ? [] : shown.map(([id]) => id)));
                 rest.textContent = `and ${live.operations.size - OPERATIONS} more`;
                 rest.hidden = live.operations.size <= OPERATIONS;
                 under_way.hidden = !live.operations.size;
@@ -148,6 +163,7 @@ export const overview = {
                 drawVolumes(live.volumes);
                 storage.hidden = !live.volumes.size;
             }
+            hadQuorum = hasQuorum();
         }
 
         update(everything());

@@ -4,7 +4,10 @@ import {call} from "./clusterctl.js";
 import {listing, tab} from "./listing.js";
 import {seconds, when} from "./moments.js";
 import {link, remark, size, state} from "./parts.js";
+import {shared} from "./refresh.js";
 import {live} from "./state.js";
+
+const POLL_MS = 3000; /* the progress of replication is not in the journal */
 
 /** @param {string|number|null|undefined} time */
 const whenOrNever = (time) => (time ? when(new Date(time)) : "never");
@@ -15,17 +18,11 @@ const testName = (replica) => `${replica.vm.slice(0, 58)}-test`;
 /** @param {Replica} a @param {Replica} b */
 const troubleFirst = (a, b) => Number(a.state === "ok") - Number(b.state === "ok");
 
-/** Returns a function that runs `replica list`. Callers share a running command, because it reads the volumes. */
-function sharedList() {
-    /** @type {Promise<{replicas: Replica[], received: ReceivedReplica[]}>|null} */
-    let pending = null;
+/** @typedef {() => Promise<{replicas: Replica[], received: ReceivedReplica[]}>} List */
 
-    return () => pending || (pending = call("replica", "list").finally(() => (pending = null)));
-}
-
-/** @param {ReturnType<typeof sharedList>} list */
+/** @param {List} list */
 const outgoing = (list) => listing(/** @type {Listing<Replica>} */ ({
-    title: "Outgoing replicas", place: "replicas", polls: true,
+    title: "Outgoing replicas", place: "replicas", pollMs: POLL_MS,
     empty: "No VM is replicated to another site.",
     load: async () => (await list()).replicas.sort(troubleFirst),
     key: (replica) => replica.vm,
@@ -41,9 +38,9 @@ const outgoing = (list) => listing(/** @type {Listing<Replica>} */ ({
     buttons: (replica) => offer("replica", {name: `the replica of ${replica.vm}`, values: {1: [replica.vm]}}, replica),
 }));
 
-/** @param {ReturnType<typeof sharedList>} list */
+/** @param {List} list */
 const incoming = (list) => listing(/** @type {Listing<ReceivedReplica>} */ ({
-    title: "Incoming replicas", polls: true,
+    title: "Incoming replicas", pollMs: POLL_MS,
     empty: "This cluster has received no replicas. A replica is tested and failed over at the site that receives it.",
     load: async () => (await list()).received,
     key: (replica) => `${replica.site} ${replica.vm}`,
@@ -74,7 +71,7 @@ const sites = () => listing(/** @type {Listing<Site>} */ ({
 }));
 
 export const replicas = tab("replicas", "Replicas", () => {
-    const list = sharedList();
+    const list = shared(() => call("replica", "list"));
 
     return [outgoing(list), incoming(list), sites()];
 });

@@ -4,7 +4,7 @@ import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
 import {listing, tab} from "./listing.js";
 import {seconds} from "./moments.js";
-import {counted, link, links, remark, spaceBar, state} from "./parts.js";
+import {link, links, nodeList, nodeNames, remark, spaceBar, state} from "./parts.js";
 import {live} from "./state.js";
 
 const ROWS = 100;
@@ -17,21 +17,28 @@ const RULE_EFFECTS = {
 const named = (name) => ({name, values: {1: [name]}});
 
 export const volumes = tab("volumes", "Volumes", () => [listing(/** @type {Listing<Volume>} */ ({
-    title: "Volumes", place: "volumes", rows: ROWS,
+    title: "Volumes", place: "volumes", rows: ROWS, refreshMs: 0,
     empty: "There are no volumes. VMs need a volume that all nodes can access, such as an NFS share.",
     load: async () => [...live.volumes.values()],
-    isAffected: (change) => change.volumes.size > 0,
     key: (volume) => volume.name,
     columns: {
         Name: (volume) => link("volume", volume.name),
         State: (volume) => [state(volume.state), remark(volume.error)],
         Type: (volume) => volume.type,
         Source: (volume) => element("span", {class: "path"}, volume.source),
-        "Online on": ({nodes}) => (nodes.length > 3 ? counted(nodes.length, "node") : links("node", nodes)),
+        "Online on": ({nodes}) => nodeList(nodes),
         Space: spaceBar,
     },
-    buttons: (volume) => offer("volume", named(volume.name)),
+    buttons: (volume) => offer("volume", named(volume.name), volume),
 }))]);
+
+/** @param {Vlan} vlan */
+function vlanState({nodes, missing_on: missing, error}) {
+    if (error) {
+        return [state(nodes.length > 0 ? "partial" : "failed"), remark(`Missing on ${nodeNames(missing)}: ${error}`)];
+    }
+    return missing.length > 0 ? [state("waiting"), remark(`for ${nodeNames(missing)}`)] : [state("ready")];
+}
 
 export const networks = tab("networks", "Networks", () => [listing(/** @type {Listing<Vlan>} */ ({
     title: "VLANs", place: "vlans", rows: ROWS,
@@ -40,9 +47,10 @@ export const networks = tab("networks", "Networks", () => [listing(/** @type {Li
     key: (vlan) => vlan.name,
     columns: {
         Name: (vlan) => vlan.name,
+        State: vlanState,
         "VLAN ID": (vlan) => vlan.id,
         Parent: (vlan) => vlan.parent,
-        "Ready on": ({nodes}) => (nodes.length > 3 ? counted(nodes.length, "node") : links("node", nodes)),
+        "Ready on": ({nodes}) => nodeList(nodes),
     },
     buttons: (vlan) => offer("vlan", named(vlan.name)),
 }))]);

@@ -3,10 +3,11 @@ import {actions, offer, toolbar} from "./actions.js";
 import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
 import {hint} from "./hints.js";
-import {card, listing, tab} from "./listing.js";
-import {gently, seconds, when} from "./moments.js";
-import {facts, link, state} from "./parts.js";
-import {live} from "./state.js";
+import {card, combined, listing, tab} from "./listing.js";
+import {seconds, when} from "./moments.js";
+import {counted, facts, link, state, stateOf} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
+import {everything, live} from "./state.js";
 
 const ALL_NODES = 64;
 
@@ -24,7 +25,7 @@ function summary(op) {
         ["Waiting", op.waits],
         ["Progress", update && element("span", {class: "space"},
             element("progress", {value: update.updated.length, max: update.hosts.length, "aria-label": "Progress"}),
-            `${update.updated.length} of ${update.hosts.length} hosts updated`)],
+            `${update.updated.length} of ${counted(update.hosts.length, "host")} updated`)],
         ["Migrations", update?.migrations],
         ["Longest downtime", update?.longest_downtime_vm &&
             `${seconds(update.longest_downtime_ms)} (${update.longest_downtime_vm})`],
@@ -56,20 +57,18 @@ export const updates = tab("updates", "Updates", () => {
         return op ? actions("operation", op.id) : offer("updates");
     });
     const hosts = listing(/** @type {Listing<ClusterNode>} */ ({
-        title: "Hosts", rows: ALL_NODES, refreshMs: 500, empty: "",
-        load: async () => [...live.nodes.values()].map((node) => ({...node})),
+        title: "Hosts", rows: ALL_NODES, refreshMs: 0, empty: "",
+        load: async () => [...live.nodes.values()],
         key: (node) => node.name,
         columns: {
             Node: (node) => link("node", node.name),
-            State: (node) => state(node.state === "online" && node.mode !== "active" ? node.mode : node.state),
+            State: (node) => (node.state === "online" && node.mode !== "active" ? state(node.mode) : stateOf(node)),
             VMs: (node) => node.vms,
             Update: (node) => progressOf(current() || last, node.name),
         },
-        isAffected: () => true,
     }));
 
-    /** @param {Change} [change] */
-    function draw(change) {
+    function draw() {
         const op = current() || last;
 
         tools.update();
@@ -77,28 +76,28 @@ export const updates = tab("updates", "Updates", () => {
             content.replaceChildren(op ? summary(op) : element("p", {class: "empty"}, "A rolling update drains, " +
                 "updates, reboots and checks one host at a time. It stops if a check fails."));
         }
-        hosts.update(change || /** @type {Change} */ ({}));
     }
 
-    const findLast = gently(async () => {
+    const ended = keepCurrent(async () => {
         /** @type {{operations: Operation[]}} */
         const {operations} = await call("ops", "list", "--all").catch(() => ({operations: []}));
 
         last = operations.filter((op) => op.kind === "rolling-update" && op.ended).pop();
         draw();
+        hosts.update(everything());
     });
     let running = current()?.id;
 
-    findLast();
+    function update() {
+        if (running !== (running = current()?.id)) {
+            ended.reload();
+        }
+        draw();
+    }
+
     draw();
     return [{
         element: element("div", {}, card("Rolling update", tools.element, content), hosts.element),
-        update(change) {
-            if (running !== (running = current()?.id)) {
-                findLast();
-            }
-            draw(change);
-        },
-        close: hosts.close,
+        .../** @type {Omit<Part, "element">} */ (combined({update}, ended, hosts)),
     }];
 });

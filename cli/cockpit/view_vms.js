@@ -1,6 +1,7 @@
 /* view_vms.js - #/vms lists all VMs, and #/vms?state=STATE only the VMs in that state. */
-import {offer} from "./actions.js";
+import {offer, toolbar} from "./actions.js";
 import {element} from "./dom.js";
+import {combined} from "./listing.js";
 import {everything} from "./state.js";
 import {unfiltered, vmTable} from "./vm_table.js";
 
@@ -18,11 +19,11 @@ export const vms = {
         if (state) {
             Object.assign(asked, {state, text: ""});
         }
-        const table = vmTable(root, asked);
+        const table = vmTable(root, asked), tools = toolbar(() => offer("vms"));
 
         root.firstElementChild?.prepend(
-            element("div", {class: "title"}, element("h2", {}, "Virtual machines"), offer("vms")));
+            element("div", {class: "title"}, element("h2", {}, "Virtual machines"), tools.element));
         table.update(everything());
-        return table;
+        return combined(table, tools);
     },
 };

@@ -1,40 +1,45 @@
-/* view_volume.js - #/volume/NAME: a volume's VMs, and its images for new VMs. */
-import {offer} from "./actions.js";
+/* view_volume.js - #/volume/NAME: a volume's state and space, its VMs, and its images for new VMs. */
+import {offer, toolbar} from "./actions.js";
 import {call} from "./clusterctl.js";
-import {element} from "./dom.js";
-import {combined, listing} from "./listing.js";
-import {heading, link, size, state} from "./parts.js";
+import {element, redraw} from "./dom.js";
+import {card, combined, listing, objectView} from "./listing.js";
+import {facts, heading, link, nodeList, remark, size, spaceBar, state, stateOf} from "./parts.js";
 import {problems} from "./problems.js";
 import {may} from "./rights.js";
 import {everything, live} from "./state.js";
+import {volumes} from "./view_settings.js";
 
 const ROWS = 100;
+const POLL_MS = 30000; /* files and their sizes change outside the journal */
 
-/** @typedef {{name: string, state: string, size: number, allocated: number}} Tenant */
+/** @typedef {{name: string, size: number, allocated: number}} Tenant */
 /** @typedef {{path: string, kind: string, bytes: number}} Image */
 
 /** @param {Vm & VmUsage} vm @returns {Tenant} */
-function tenant({name, state: word, disk_usage: disks = []}) {
+function tenant({name, disk_usage: disks = []}) {
     return {
-        name, state: word, size: disks.reduce((sum, disk) => sum + disk.size_bytes, 0),
+        name, size: disks.reduce((sum, disk) => sum + disk.size_bytes, 0),
         allocated: disks.reduce((sum, disk) => sum + (disk.allocated_bytes ?? disk.size_bytes), 0),
     };
 }
 
+/** @param {Vm|undefined} vm */
+const liveState = (vm) => (vm ? stateOf(vm) : "removed");
+
 /** @param {string} name */
 const tenants = (name) => listing(/** @type {Listing<Tenant>} */ ({
-    title: "VMs with disks on this volume", rows: ROWS, empty: "No VM has a disk on this volume.",
+    title: "VMs with disks on this volume", rows: ROWS, pollMs: POLL_MS, empty: "No VM has a disk on this volume.",
     async load() {
-        /** @type {[{vms: string[]}, {vms: (Vm & VmUsage)[]}]} */
+        /** @type {[{vm_names: string[]}, {vms: (Vm & VmUsage)[]}]} */
         const [here, all] = await Promise.all([call("volume", "show", "--", name), call("vm", "list")]);
-        const names = new Set(here.vms);
+        const names = new Set(here.vm_names);
 
         return all.vms.filter((vm) => names.has(vm.name)).map(tenant).sort((a, b) => b.allocated - a.allocated);
     },
     key: (vm) => vm.name,
     columns: {
         VM: (vm) => link("vm", vm.name),
-        State: (vm) => state(vm.state),
+        State: (vm) => liveState(live.vms.get(vm.name)),
         "Size of all its disks": (vm) => (vm.size ? size(vm.size) : "-"),
         Allocated: (vm) => (vm.size ? size(vm.allocated) : "-"),
     },
@@ -43,7 +48,7 @@ const tenants = (name) => listing(/** @type {Listing<Tenant>} */ ({
 /** @param {string} name */
 const images = (name) => listing(/** @type {Listing<Image>} */ ({
     title: "Images for new VMs", empty: "The volume has no ISO or disk images for new VMs.",
-    isAffected: () => false,
+    pollMs: POLL_MS,
     load: async () => (await call("vm", "create", "--list")).images
         .filter((/** @type {Image} */ {path}) => path.startsWith(`${live.volumes.get(name)?.path}/`)),
     key: ({path}) => path,
@@ -54,18 +59,29 @@ const images = (name) => listing(/** @type {Listing<Image>} */ ({
     },
 }));
 
-/** @type {View} */
-export const volume = {
-    path: "volume",
-    title: "Volume",
-    parent: "volumes",
-    show(root, [name = ""]) {
-        const wrong = problems((p) => p.about === name);
-        const parts = [wrong, tenants(name), ...may("admin", []) ? [images(name)] : []];
+/** @param {Volume} v */
+const summary = (v) => facts([
+    ["State", element("span", {}, state(v.state), remark(v.error))],
+    ["Online on", nodeList(v.nodes)],
+    ["Size", v.size_bytes ? size(v.size_bytes) : "unknown"],
+    ["Space", v.size_bytes > 0 && spaceBar(v)],
+    ["Type", v.type],
+    ["Source", v.source !== v.path && v.source],
+    ["Path", v.path],
+]);
 
-        root.append(heading("Volume", name, offer("volume", {name, values: {1: [name]}}) || undefined),
-            ...parts.map((part) => part.element));
-        wrong.update(everything());
-        return combined(...parts);
-    },
-};
+export const volume = objectView("volume", "Volume", volumes, (root, name) => {
+    const tools = toolbar(() => offer("volume", {name, values: {1: [name]}}, live.volumes.get(name)));
+    const wrong = problems((p) => p.about === name), content = element("div");
+    /** @type {Part} */
+    const overview = {
+        element: card("Overview", null, content),
+        update: () => redraw(content, summary(/** @type {Volume} */ (live.volumes.get(name)))),
+    };
+    const parts = [wrong, overview, tenants(name), ...may("admin", []) ? [images(name)] : []];
+    const all = combined(tools, ...parts);
+
+    root.append(heading("Volume", name, tools.element), ...parts.map((part) => part.element));
+    all.update?.(everything());
+    return all;
+});

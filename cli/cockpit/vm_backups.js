@@ -16,7 +16,6 @@ export function snapshotCard(name) {
     return listing(/** @type {Listing<Snapshot>} */ ({
         title: "Snapshots", place: "snapshots", subject: {name, values: {1: [name]}}, empty: "The VM has no snapshots.",
         load: async () => (await call("vm", "snapshot", "list", "--", name)).snapshots,
-        isAffected: (change) => change.vms.has(name),
         key: (snapshot) => snapshot.name,
         columns: {
             Name: (snapshot) => [snapshot.name, snapshot.current && element("span", {class: "label"}, "current")],

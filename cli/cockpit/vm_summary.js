@@ -1,27 +1,30 @@
 /* vm_summary.js - the first tab of a VM's page: its state, resource use, protection, notes and console. */
-import {offer} from "./actions.js";
+import {offer, toolbar} from "./actions.js";
 import {call} from "./clusterctl.js";
 import {consoleView} from "./console.js";
-import {element} from "./dom.js";
+import {element, redraw} from "./dom.js";
 import {card, combined} from "./listing.js";
 import {watchLoad} from "./load.js";
-import {gently, when} from "./moments.js";
-import {counted, facts, link, memory, meter, shownState, size, state, tags} from "./parts.js";
+import {when} from "./moments.js";
+import {counted, facts, link, memory, meter, remark, size, stateOf, tags, whyUnknown} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
 import {may} from "./rights.js";
-import {live} from "./state.js";
+import {hasQuorum, live} from "./state.js";
 
-const REFRESH_MS = 3000;
-const FORECAST_MS = 10000; /* clusterd places all of the node's VMs for each forecast */
+const POLL_MS = 30000; /* addresses and usage change without a change of the state */
 
 /** @param {string} text */
 const bad = (text) => element("span", {class: "bad"}, text);
 
 /** @param {Vm} vm @param {VmDetails|null} more null until the reply to `vm show` arrives */
 function overview(vm, more) {
+    const isKnown = vm.state !== "unknown";
+
     return facts([
-        ["State", element("span", {}, state(shownState(vm)), vm.suspended && " (suspended by an operator)")],
+        ["State", element("span", {}, stateOf(vm), vm.suspended && " (suspended by an operator)",
+            remark(whyUnknown(vm)))],
         ["Desired state", vm.wanted !== vm.state && vm.wanted],
-        ["Node", vm.node && link("node", vm.node)],
+        [isKnown ? "Node" : "Last known node", vm.node && link("node", vm.node)],
         ["Owner", vm.owner !== vm.node && vm.owner && link("node", vm.owner)],
         ["IP addresses", more?.addresses?.join(", ") || (more && vm.node && "unknown (needs the guest agent)")],
         ["System", more?.os],
@@ -30,9 +33,9 @@ function overview(vm, more) {
         ["Template", vm.template && "yes"],
         ["Last error", vm.error],
         ["Last stop", vm.ended && `${when(vm.ended.time)} on node ${vm.ended.node}, because ${vm.ended.text}`],
-        ["Guest", vm.guest && vm.guest_since &&
+        ["Guest", isKnown && vm.guest && vm.guest_since &&
             `${vm.guest === "hangs" ? "not responding" : "responding"} since ${when(vm.guest_since)}`],
-        ["Application check", vm.check &&
+        ["Application check", isKnown && vm.check &&
             [vm.check.probe, vm.check.state ?? "no result", vm.check.answer].filter(Boolean).join(": ")],
         ["Pending changes", vm.next],
         ["Restart needed", vm.restart_needed],
@@ -46,12 +49,12 @@ function diskMeter({size_bytes: total, allocated_bytes: allocated}) {
 
 /** @param {Vm} vm @param {VmDetails|null} more @param {Load|undefined} load */
 function usage(vm, more, load) {
-    const cpus = counted(vm.cpus, "vCPU");
-    const inGuest = more?.guest_memory_used_mib, used = inGuest ?? more?.memory_used_mib;
+    const cpus = counted(vm.cpus, "vCPU"), isMeasured = vm.node !== null && vm.state !== "unknown";
+    const inGuest = more?.guest_memory_used_mib, used = isMeasured && (inGuest ?? more?.memory_used_mib);
 
     return facts([
-        ["CPU", load && vm.node ? meter(load.cpu / vm.cpus, `${Math.round(100 * load.cpu / vm.cpus)} % of ${cpus}`)
-            : cpus],
+        ["CPU", load && isMeasured
+            ? meter(load.cpu / vm.cpus, `${Math.round(100 * load.cpu / vm.cpus)} % of ${cpus}`) : cpus],
         ["Memory", !used ? memory(vm.memory_mib) : meter(used / vm.memory_mib,
             `${memory(used)} of ${memory(vm.memory_mib)} ${inGuest ? "in the guest" : "on the host"}`)],
         ...(more?.disk_usage || []).map((disk) =>
@@ -65,7 +68,7 @@ function usage(vm, more, load) {
  * @returns {Promise<Cell>}
  */
 async function forecast({name, node, priority}) {
-    if (!node || live.nodes.get(node)?.state !== "online") {
+    if (!node || !hasQuorum() || live.nodes.get(node)?.state !== "online") {
         return null;
     }
     /** @type {NodeLoss} */
@@ -87,7 +90,7 @@ function protection(vm, more, restart) {
     const {last, overdue, error} = more?.backup || {};
 
     return facts([
-        ["If its node fails", restart],
+        ["If its node fails", hasQuorum() ? restart : vm.node && bad("no restart until quorum returns")],
         ["Restart priority", vm.priority],
         ["Last backup", more && element("span", {}, last ? when(last) : "never", overdue && bad(" (overdue)"),
             error && bad(`; the last attempt failed: ${error}`))],
@@ -106,7 +109,8 @@ function consoleCard(name) {
     let view = null;
 
     function update() {
-        const vm = live.vms.get(name), isWanted = isAllowed && Boolean(vm?.node || (view && vm?.wanted === "running"));
+        const vm = live.vms.get(name), isReachable = isAllowed && vm?.unknown_reason !== "no-quorum";
+        const isWanted = isReachable && Boolean(vm?.node || (view && vm?.wanted === "running"));
 
         section.hidden = !isWanted;
         if (isWanted !== (view !== null)) {
@@ -122,61 +126,45 @@ function consoleCard(name) {
 
 /**
  * @param {string} name
- * @param {SharedDetails} details
+ * @param {() => Promise<VmDetails>} details
  * @returns {Part}
  */
 export function summary(name, details) {
     const parts = {overview: element("div"), usage: element("div"), protection: element("div")};
-    const screen = consoleCard(name);
+    const screen = consoleCard(name), notes = toolbar(() => offer("notes", {name, values: {1: [name]}}));
     /** @type {{more: VmDetails|null, load?: Load, restart: Cell}} */
     const known = {more: null, restart: null};
-
-    /** @param {Element} parent @param {Element} content is left out if unchanged, which keeps selected text */
-    const show = (parent, content) => parent.firstChild?.isEqualNode(content) || parent.replaceChildren(content);
 
     function draw() {
         const vm = live.vms.get(name);
 
         if (vm) {
-            show(parts.overview, overview(vm, known.more));
-            show(parts.usage, usage(vm, known.more, known.load));
-            show(parts.protection, protection(vm, known.more, known.restart));
+            redraw(parts.overview, overview(vm, known.more));
+            redraw(parts.usage, usage(vm, known.more, known.load));
+            redraw(parts.protection, protection(vm, known.more, known.restart));
         }
     }
 
-    const fetchMore = gently(async () => {
-        known.more = await details.get().catch(() => known.more);
+    const more = keepCurrent(async () => {
+        known.more = await details().catch(() => known.more);
         draw();
-    }, REFRESH_MS);
-    const fetchForecast = gently(async () => {
+    }, {pollMs: POLL_MS});
+    const restart = keepCurrent(async () => {
         const vm = live.vms.get(name);
 
         known.restart = vm && await forecast(vm).catch(() => null);
         draw();
-    }, FORECAST_MS);
+    });
     const stopLoad = watchLoad([`--vm=${name}`, "--hour"], ({history = []}) => {
         known.load = history[history.length - 1];
-        details.expire(); // addresses and usage change without a change of the state
-        fetchMore();
+        draw();
     });
 
-    /** @param {Change} change */
-    function update(change) {
-        if (change.vms.has(name) || change.command) {
-            fetchMore();
-            draw();
-        }
-        if (change.vms.has(name) || change.nodes.size > 0 || change.problems) {
-            fetchForecast();
-        }
-    }
-
-    fetchForecast();
     draw();
     return {
-        element: element("div", {class: "cards"}, element("div", {},
-            card("Overview", offer("notes", {name, values: {1: [name]}}), parts.overview),
+        element: element("div", {class: "cards"}, element("div", {}, card("Overview", notes.element, parts.overview),
             card("Usage", null, parts.usage), card("Protection", null, parts.protection)), screen.element),
-        .../** @type {Omit<Part, "element">} */ (combined({update, close: stopLoad}, screen)),
+        .../** @type {Omit<Part, "element">} */ (
+            combined({update: draw, close: stopLoad}, more, restart, notes, screen)),
     };
 }

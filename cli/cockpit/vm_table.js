@@ -4,10 +4,13 @@ import {actions} from "./actions.js";
 import {call} from "./clusterctl.js";
 import {children, element} from "./dom.js";
 import {watchLoad} from "./load.js";
-import {link, memory, place, shownState, size, state, tags} from "./parts.js";
+import {counted, lastKnown, link, memory, place, shownState, size, state, tags, whyUnknown} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
 import {live} from "./state.js";
 
 const AHEAD = 8; /* extra rows above and below the visible ones */
+/** `vm list` is large, and its addresses and sizes also change outside the journal. */
+const USAGE_PACE = {refreshMs: 10000, pollMs: 30000};
 
 /** The sort order of the states: those that need attention come first. */
 const STATES = ["failed", "unknown", "frozen", "hung", "paused", "starting", "stopping", "saving", "restoring",
@@ -24,6 +27,9 @@ const diskBytes = (name) => (usages.get(name)?.disk_usage || []).reduce((sum, di
 /** @param {string} name */
 const addresses = (name) => usages.get(name)?.addresses || [];
 
+/** @param {Vm} vm */
+const loadOf = (vm) => (vm.state === "unknown" ? undefined : loads.get(vm.name));
+
 /** @type {{key: string, title: string, by: (vm: Vm) => string|number}[]} */
 const COLUMNS = [
     {key: "name", title: "VM", by: () => 0},
@@ -36,8 +42,8 @@ const COLUMNS = [
     {key: "memory", title: "Memory", by: (vm) => -vm.memory_mib},
     {key: "disks", title: "Disks", by: (vm) => -diskBytes(vm.name)},
     {key: "cpus", title: "CPUs", by: (vm) => -vm.cpus},
-    {key: "load", title: "CPU use", by: (vm) => -(loads.get(vm.name)?.cpu ?? -1)},
-    {key: "waiting", title: "Waiting", by: (vm) => -(loads.get(vm.name)?.cpu_ready ?? -1)},
+    {key: "load", title: "CPU use", by: (vm) => -(loadOf(vm)?.cpu ?? -1)},
+    {key: "waiting", title: "Waiting", by: (vm) => -(loadOf(vm)?.cpu_ready ?? -1)},
 ];
 
 /** Returns a table's initial filter and sort order. */
@@ -46,12 +52,15 @@ export const unfiltered = () => ({text: "", state: "", column: "name", down: fal
 const order = new Intl.Collator("en", {numeric: true});
 
 /**
- * Returns the note beside a VM's state: its operation in progress, or else its problem.
+ * Returns the note beside a VM's state: its last known state, its operation in progress, or else its problem.
  * @param {Vm} vm
  */
 function note(vm) {
     const op = live.operations.get(vm.operation || "");
 
+    if (lastKnown(vm) || whyUnknown(vm)) {
+        return [lastKnown(vm), whyUnknown(vm)].filter(Boolean).join("; ");
+    }
     return op ? `${op.kind}${op.to && op.to !== vm.node ? ` to ${op.to}` : ""}${
         op.progress === null ? "" : ` ${Math.round(op.progress * 100)} %`}`
         : vm.error || (vm.guest === "hangs" ? "guest not responding" : vm.restart_needed ? "restart needed" : "");
@@ -78,6 +87,7 @@ function row(name, chosen) {
 
             box.checked = chosen.has(name);
             cells[1].replaceChildren(state(vm.suspended ? "suspended" : shownState(vm)),
+                vm.next ? element("span", {class: "label", title: vm.next}, "pending changes") : "",
                 text && element("span", {class: "note", title: text}, text));
             cells[2].replaceChildren(...vm.node ? [link("node", vm.node)]
                 : vm.owner ? ["(", link("node", vm.owner), ")"] : ["-"]); // a stopped VM's assigned node
@@ -88,8 +98,8 @@ function row(name, chosen) {
             cells[5].textContent = memory(vm.memory_mib);
             disks.textContent = diskBytes(name) ? size(diskBytes(name)) : "show";
             cells[7].textContent = String(vm.cpus);
-            cells[8].textContent = loads.get(name)?.cpu.toFixed(2) ?? "-";
-            cells[9].textContent = loads.get(name)?.cpu_ready.toFixed(2) ?? "-";
+            cells[8].textContent = loadOf(vm)?.cpu.toFixed(2) ?? "-";
+            cells[9].textContent = loadOf(vm)?.cpu_ready.toFixed(2) ?? "-";
         },
     };
 }
@@ -125,7 +135,7 @@ function seen(body, vms, height) {
 }
 
 /**
- * Creates the bar with the actions for the selected VMs.
+ * Creates the bar with the actions for the selected VMs. They apply only to those that the filter lists.
  * @param {Set<string>} chosen
  * @param {() => void} clear
  */
@@ -136,12 +146,15 @@ function choice(chosen, clear) {
 
     return {
         element: bar,
-        draw() {
-            const now = chosen.size ? actions("vm", ...chosen) : null;
+        /** @param {Vm[]} listed */
+        draw(listed) {
+            const names = listed.map((vm) => vm.name).filter((name) => chosen.has(name));
+            const now = names.length > 0 ? actions("vm", ...names) : null, hidden = chosen.size - names.length;
 
             bar.hidden = chosen.size === 0;
-            text.textContent = chosen.size ? `${chosen.size.toLocaleString()} selected` : "";
-            if (offered !== (offered = `${now?.textContent} ${[...chosen]}`)) {
+            text.textContent = bar.hidden ? "" : `${names.length.toLocaleString()} selected${
+                hidden > 0 ? `, not counting ${counted(hidden, "VM")} that the filter hides` : ""}`;
+            if (offered !== (offered = `${now?.textContent} ${names}`)) {
                 doing.replaceChildren(now || "");
             }
         },
@@ -155,12 +168,12 @@ function choice(chosen, clear) {
  * @returns {{update: (change: Change) => void, close: () => void}} first call update() with everything()
  */
 export function vmTable(root, asked, node = "") {
-    const within = (/** @type {Vm} */ vm) => !node || (vm.node || vm.owner) === node;
+    const isWithin = (/** @type {Vm|undefined} */ vm) => vm !== undefined && (!node || (vm.node || vm.owner) === node);
     /** @type {Set<string>} the names of the selected VMs */
     const chosen = new Set();
     const body = element("tbody", {onchange: (event) => {
         chosen[event.target.checked ? "add" : "delete"](event.target.value);
-        bar.draw();
+        bar.draw(vms);
     }}), count = element("p", {class: "count", role: "status"});
     const states = element("div", {class: "states", role: "group", "aria-label": "State"});
     const heads = COLUMNS.map(({key, title}) => element("th", {class: `of-${key}`, scope: "col"},
@@ -253,10 +266,10 @@ export function vmTable(root, asked, node = "") {
         heads.forEach((th, i) => th.setAttribute("aria-sort", COLUMNS[i].key !== asked.column ? "none"
             : asked.down ? "descending" : "ascending"));
         table.setAttribute("aria-rowcount", String(vms.length + 1));
-        count.textContent = vms.length === all.length ? `${all.length.toLocaleString()} VMs`
-            : `${vms.length.toLocaleString()} of ${all.length.toLocaleString()} VMs`;
+        count.textContent = (vms.length === all.length ? "" : `${vms.length.toLocaleString()} of `) +
+            counted(all.length, "VM");
         every.checked = vms.length > 0 && vms.every((vm) => chosen.has(vm.name));
-        bar.draw();
+        bar.draw(vms);
         draw(again);
     }
 
@@ -292,13 +305,17 @@ export function vmTable(root, asked, node = "") {
     }
 
     const scroll = () => draw();
-    const stopLoad = watchLoad([], async ({vm_loads: measured = []}) => {
+    const chooseAgain = () => choose(new Set(all.map((vm) => vm.name)));
+    const stopLoad = watchLoad([], ({vm_loads: measured = []}) => {
+        loads = new Map(measured.map((/** @type {Load & {name: string}} */ load) => [load.name, load]));
+        chooseAgain();
+    });
+    const usage = keepCurrent(async () => {
         const {vms: listed = []} = await call("vm", "list", ...node ? ["--node", node] : []).catch(() => ({}));
 
         usages = new Map(listed.map((/** @type {VmUsage & {name: string}} */ vm) => [vm.name, vm]));
-        loads = new Map(measured.map((/** @type {Load & {name: string}} */ load) => [load.name, load]));
-        choose(new Set(all.map((vm) => vm.name)));
-    });
+        chooseAgain();
+    }, USAGE_PACE);
 
     root.append(element("section", {class: "table"}, element("div", {class: "filter"}, search, states, count),
         bar.element, table));
@@ -309,16 +326,20 @@ export function vmTable(root, asked, node = "") {
             const again = new Set([...change.operations].map((id) => live.operations.get(id)?.vm || ""));
 
             if (change.vms.size) {
-                change.vms.forEach((name) => live.vms.has(name) || chosen.delete(name));
-                all = [...live.vms.values()].filter(within).sort((a, b) => order.compare(a.name, b.name));
+                change.vms.forEach((name) => isWithin(live.vms.get(name)) || chosen.delete(name));
+                all = [...live.vms.values()].filter(isWithin).sort((a, b) => order.compare(a.name, b.name));
                 choose(again);
                 measure();
             } else if (again.size) {
                 draw(again);
             }
+            if (change.cluster) {
+                bar.draw(vms);
+            }
         },
         close() {
             stopLoad();
+            usage.close();
             removeEventListener("scroll", scroll);
             removeEventListener("resize", measure);
         },
