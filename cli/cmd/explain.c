@@ -86,29 +86,31 @@ static void print_room_steps(struct json_object *document, bool need_approval, c
     }
 }
 
+static void print_outlook(struct json_object *document)
+{
+    if (!out_is_null(document, "outlook")) {
+        printf("%s\n", out_text(document, "outlook"));
+        return;
+    }
+    printf("detecting the loss takes %s, and fencing about %s; each guest's boot time is additional\n",
+           duration_text(out_int(document, "detection_ms")).text,
+           duration_text(out_int(document, "fence_ms")).text);
+    if (!out_is_null(document, "drill_passed")) {
+        printf("the times are measured: the node last passed a drill at %s\n",
+               out_when(out_text(document, "drill_passed")));
+    }
+}
+
 static void print_failovers(struct json_object *document)
 {
     static const char *const titles[] = {"VM", "RESTARTS ON", "DOWN FOR", "REASON"};
     struct json_object *list = out_get(document, "failovers");
     struct table *t;
 
-    if (!out_bool(document, "keeps_quorum")) {
-        printf("the cluster would lose quorum, so no VM would restart until it is restored\n");
-    }
-    if (out_is_null(document, "fence_ms")) {
-        printf("neither a working power fence device nor a watchdog confirms the loss, so the VMs may wait "
-               "for an operator\n");
-    } else {
-        printf("detecting the loss takes %s, and fencing about %s; each guest's boot time is additional\n",
-               duration_text(out_int(document, "detection_ms")).text,
-               duration_text(out_int(document, "fence_ms")).text);
-    }
-    if (!out_is_null(document, "drill_passed")) {
-        printf("the times are measured: the node last passed a drill at %s\n",
-               out_when(out_text(document, "drill_passed")));
-    }
+    print_outlook(document);
     if (out_length(list) == 0) {
-        printf("no VM runs on the node\n");
+        printf(out_bool(document, "quorate") ? "no VM runs on the node\n"
+                                             : "no VM is known to run on the node\n");
         return;
     }
     t = table_with(titles, sizeof titles / sizeof *titles);

@@ -489,10 +489,15 @@ interface ExplainedVm {
     waits: string | null;
 }
 
+/** `to` and `down_ms` are null unless the outcome is a restart. */
 interface Failover {
     vm: string;
+    outcome: "restart" | "down" | "unknown";
+    cause: "no-quorum" | "loses-quorum" | "disarmed" | "unfenced" | "storage" | "unprotected" | "no-node" | "displaced" | null;
     from: string | null;
     to: string | null;
+    /** The node that could take the VM, even if `cause` prevents the restart. */
+    candidate: string | null;
     down_ms: number | null;
     measured: boolean;
     why: string | null;
@@ -895,7 +900,11 @@ interface NodeLoss {
     detection_ms: number;
     fence_ms: number | null;
     drill_passed: string | null;
+    /** The node that answers has quorum now. */
+    quorate: boolean;
     keeps_quorum: boolean;
+    /** What would prevent the restarts or makes them unknown, and what must happen first. */
+    outlook: string | null;
 }
 
 type NodeMode = "active" | "draining" | "drained";

@@ -51,6 +51,7 @@ libcore_a_SOURCES = \
 	clusterd/core/explain/explain_remedy.c \
 	clusterd/core/explain/explain_vm.c \
 	clusterd/core/explain/failover.c clusterd/core/explain/failover.h \
+	clusterd/core/explain/forecast.c clusterd/core/explain/forecast.h \
 	clusterd/core/explain/incident.c clusterd/core/explain/incident.h \
 	clusterd/core/explain/incident_facts.c \
 	clusterd/core/explain/outlook.c clusterd/core/explain/outlook.h \

@@ -53,6 +53,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_news.c \
 	clusterd/service/view_alert.c \
 	clusterd/service/view_fence.c clusterd/service/view_fence.h \
+	clusterd/service/view_forecast.c clusterd/service/view_forecast.h \
 	clusterd/service/view_load.c clusterd/service/view_load.h \
 	clusterd/service/vlan_guests.c clusterd/service/vlan_guests.h \
 	clusterd/service/view_network.c clusterd/service/view_network.h \
@@ -77,7 +78,6 @@ libservice_a_SOURCES = \
 	clusterd/service/view_shutdown.c \
 	clusterd/service/view_site.c \
 	clusterd/service/view_spare.c \
-	clusterd/service/view_takeover.c clusterd/service/view_takeover.h \
 	clusterd/service/view_zone.c clusterd/service/view_zone.h \
 	clusterd/service/view_stall.c \
 	clusterd/service/view_problem_images.c clusterd/service/view_problem_owners.c \

@@ -14,6 +14,7 @@
 #include "core/state_edit.h"
 #include "service/handler.h"
 #include "service/backup.h"
+#include "service/view_forecast.h"
 #include "service/view_impl.h"
 #include "service/view_state.h"
 #include "core/vm/condition.h"
@@ -376,7 +377,7 @@ static void add_zone_metrics(struct families *f)
                         "Whether the other nodes would keep quorum if the zone failed.");
     EACH_ZONE(s, zone)
     {
-        add_sample(f, view_zone_power_loss(f->v, zone).keeps_quorum, "zone", zone, NULL);
+        add_sample(f, view_zone_loss_keeps_quorum(f->v, zone), "zone", zone, NULL);
     }
 }
 
@@ -412,9 +413,9 @@ static bool vm_runs_on_any_of_nodes(const struct vm *vm, node_set nodes)
     return false;
 }
 
-static void add_failover_sample(void *ctx, const struct restart_forecast *forecast)
+static void add_failover_sample(void *ctx, const struct vm_forecast *forecast)
 {
-    add_sample(ctx, forecast->to != 0, "vm", forecast->vm->name, NULL);
+    add_sample(ctx, forecast->outcome == VM_RESTARTS, "vm", forecast->vm->name, NULL);
 }
 
 static void add_vm_counts(struct families *f)
@@ -456,7 +457,7 @@ static void add_vm_metrics(struct families *f)
     begin_metric_family(f, "clusterd_vm_can_fail_over", "gauge",
                         "1 if another node could restart the running VM, otherwise 0. VMs that are not "
                         "restarted automatically have no sample.");
-    (void)core_forecast_restarts(s, &f->v->world, add_failover_sample, f);
+    (void)view_forecast_each_crash(f->v, add_failover_sample, f);
     add_vm_counts(f);
 }
 

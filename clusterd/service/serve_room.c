@@ -5,12 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "core/explain/failover.h"
-#include "core/explain/outlook.h"
-#include "service/plan.h"
+#include "service/view_forecast.h"
 #include "service/view_impl.h"
-#include "service/view_takeover.h"
-#include "service/view_zone.h"
 
 static struct json_object *step_to_json(const struct view *v, const struct room_step *step)
 {
@@ -128,22 +124,18 @@ static int handle_make_room(struct call *c, struct json_object **result)
 
 struct failovers {
     const struct view *v;
+    node_set nodes;
     struct json_object *vms, *steps;
-    bool automatic, needs_approval;
+    bool needs_approval;
 };
 
-static void append_failover(void *ctx, const struct vm_failover *f)
+static void append_failover(void *ctx, const struct vm_forecast *f)
 {
     struct failovers *all = ctx;
-    struct json_object *o = json_object_new_object();
 
-    view_put_text(o, "vm", f->vm->name);
-    view_put(o, "from", view_node_name(all->v, f->from));
-    view_put(o, "to", view_node_name(all->v, f->to));
-    view_put(o, "down_ms", f->to != 0 && all->automatic ? json_object_new_int64(f->down_ms) : NULL);
-    view_put_bool(o, "measured", f->measured);
-    view_put_text(o, "why", f->why);
-    append_json(all->vms, o);
+    if ((all->nodes & NODE_BIT(f->from)) != 0) {
+        append_json(all->vms, view_vm_forecast(all->v, f));
+    }
 }
 
 static void append_step(void *ctx, const struct room_step *step, bool needs_approval)
@@ -156,96 +148,42 @@ static void append_step(void *ctx, const struct room_step *step, bool needs_appr
     all->needs_approval |= needs_approval;
 }
 
-/* The slowest node determines each time. */
-struct loss_times {
-    uint32_t detection_ms, fence_ms;
-    int64_t drill_passed_ms; /* the oldest drill; 0: a node has passed none */
-};
-
-static struct loss_times estimate_loss_times(const struct view *v, node_set nodes)
+/* Returns the time of the nodes' oldest drill, or 0 if one of them has passed none. */
+static int64_t oldest_drill_ms(const struct state *s, node_set nodes)
 {
-    struct loss_times t = {.drill_passed_ms = INT64_MAX};
+    int64_t oldest_ms = INT64_MAX;
 
     for (; nodes != 0; nodes &= nodes - 1) {
-        const struct node *n = &v->s->node[node_set_first(nodes)];
-        uint32_t ms = n->drill.passed_ms != 0 ? n->drill.times.detection_ms : shell_ring_ms(v->shell);
-
-        t.detection_ms = MAX(t.detection_ms, ms);
-        t.fence_ms = MAX(t.fence_ms, outlook_estimate_fence_ms(v->s, n));
-        t.drill_passed_ms = MIN(t.drill_passed_ms, n->drill.passed_ms);
+        oldest_ms = MIN(oldest_ms, s->node[node_set_first(nodes)].drill.passed_ms);
     }
-    return t;
-}
-
-static int votes_that_can_be_lost(const struct view *v)
-{
-    struct journal_status *j = calloc(1, sizeof *j);
-    unsigned votes = 0;
-
-    if (j != NULL && v->journal != NULL && v->quorate) {
-        journal_status(v->journal, j);
-        votes = view_spare_votes(v, j);
-    }
-    free(j);
-    return (int)votes;
-}
-
-static bool keeps_quorum_without(const struct view *v, node_set nodes)
-{
-    int lost = __builtin_popcountll(v->world.present & nodes);
-
-    return lost <= votes_that_can_be_lost(v) ||
-           (view_takeover_side(v) != 0 && (view_takeover_side(v) & nodes) == 0) ||
-           (view_half_goes_on(v) && 2 * lost <= __builtin_popcountll(v->world.present));
-}
-
-/* No fence device answers, and the witness may be lost too. Returns whether the other nodes keep quorum. */
-static bool assume_zone_loses_power(const struct view *v, const char *zone, struct loss_times *t)
-{
-    const struct group_outcome o = view_zone_power_loss(v, zone);
-    uint32_t wait_ms = o.own.after_ms - o.own.start_ms;
-
-    t->fence_ms = o.own.start_ms != 0 ? wait_ms - MIN(t->detection_ms, wait_ms) : FENCE_NEVER;
-    t->drill_passed_ms = 0;
-    return o.keeps_quorum;
+    return oldest_ms;
 }
 
 static int handle_explain_node_loss(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
-    node_set nodes = NODE_BIT(arg_node(c, "node")->id) | arg_nodes(c, "nodes");
-    struct loss_times t = estimate_loss_times(v, nodes);
-    const char *zone = v->shell != NULL && v->journal != NULL ? arg_text(c, "zone") : NULL;
-    bool keeps_quorum = zone != NULL ? assume_zone_loses_power(v, zone, &t) : keeps_quorum_without(v, nodes);
-    struct failovers all = {.v = v, .automatic = t.fence_ms != FENCE_NEVER};
-    struct plan p;
-    int rc = plan_init(&p, v, c->err);
+    const struct forecast_basis basis = view_forecast_basis(v);
+    const struct failure failure = {arg_text(c, "zone") != NULL ? FAILURE_POWER_LOSS : FAILURE_CRASH,
+                                    NODE_BIT(arg_node(c, "node")->id) | arg_nodes(c, "nodes")};
+    struct failovers all = {v, failure.nodes, json_object_new_array(), json_object_new_array(), false};
+    const struct forecast_listener listener = {append_failover, append_step, &all};
+    struct failure_forecast f;
 
-    if (rc != 0) {
-        return rc;
-    }
-    if ((v->world.present & nodes) != 0) {
-        view_assume_takeover(v, &p);
-    }
-    view_lose_volumes_of_zone(p.s, zone != NULL ? zone : "");
-    all.vms = json_object_new_array();
-    all.steps = json_object_new_array();
-    rc = failover_predict(
-        p.s, &p.world, nodes, all.automatic ? t.detection_ms + t.fence_ms : 0,
-        &(struct failover_listener){.vm = append_failover, .step = append_step, .ctx = &all});
-    plan_fini(&p);
-    if (rc != 0) {
+    if (forecast_failure(&basis, failure, &listener, &f) != 0) {
         json_object_put(all.vms);
         json_object_put(all.steps);
-        return err_set(c->err, rc, "out of memory");
+        return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
     *result = answer_wrap("failovers", all.vms);
     view_put(*result, "room_steps", all.steps);
     view_put_bool(*result, "needs_approval", all.needs_approval);
-    view_put_int(*result, "detection_ms", t.detection_ms);
-    view_put_time(*result, "drill_passed", t.drill_passed_ms);
-    view_put(*result, "fence_ms", all.automatic ? json_object_new_int64(t.fence_ms) : NULL);
-    view_put_bool(*result, "keeps_quorum", keeps_quorum);
+    view_put_int(*result, "detection_ms", f.detection_ms);
+    view_put_time(*result, "drill_passed",
+                  failure.kind == FAILURE_CRASH ? oldest_drill_ms(v->s, failure.nodes) : 0);
+    view_put(*result, "fence_ms", f.fence_ms != INCIDENT_NEVER ? json_object_new_int64(f.fence_ms) : NULL);
+    view_put_bool(*result, "quorate", v->quorate);
+    view_put_bool(*result, "keeps_quorum", f.keeps_quorum);
+    view_put_text(*result, "outlook", view_cause_outlook(f.cause));
     return 0;
 }
 

@@ -1,6 +1,7 @@
 /* view.c - builds the cluster-wide JSON documents: status, votes, options and events. */
 #include "service/address.h"
 #include "service/login.h"
+#include "service/view_forecast.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
 #include "service/view_network.h"
@@ -90,7 +91,7 @@ static void put_votes_that_can_be_lost(struct json_object *o, const struct view 
 {
     const char *paused = v->s->disarm.index != 0 ? "; high availability is paused, so " STAYS_DOWN : "";
     unsigned spare = v->quorate && present_votes > needed_votes ? present_votes - needed_votes : 0;
-    char text[160];
+    char text[1000];
 
     if (!v->quorate && present_votes < needed_votes) {
         (void)snprintf(text, sizeof text, STAYS_DOWN " until %u more vote%s present",
@@ -105,6 +106,9 @@ static void put_votes_that_can_be_lost(struct json_object *o, const struct view 
     } else {
         (void)snprintf(text, sizeof text, "the cluster can lose %u more votes and keep quorum%s", spare,
                        paused);
+    }
+    if (v->s->disarm.index == 0) {
+        view_describe_takeover(v, text, sizeof text);
     }
     view_put_int(o, "can_lose", spare);
     view_put_text(o, "outlook", text);

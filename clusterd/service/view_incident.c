@@ -1,18 +1,11 @@
 /* view_incident.c - builds the forecasts of `clusterctl quorum`. */
 #include "service/view_impl.h"
 
-#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/units.h"
-#include "core/apply/apply.h"
-#include "core/explain/incident.h"
-#include "core/volume/host_storage.h"
-#include "service/view_takeover.h"
-#include "shell/cluster/members.h"
-
-#define FAILOVER_WRITES 16 /* on a slow system disk, for an election and the same commits */
-#define FAILOVER_IOS    20 /* on the witness, to commit the loss, the fencing and a start */
+#include "service/view_forecast.h"
 
 static const struct {
     const char *key, *title;
@@ -89,77 +82,21 @@ static enum lifeline_fate fate_of_route(enum route_sharing sharing)
     return sharing == ROUTE_SHARED ? FATE_LOST : sharing == ROUTE_SEPARATE ? FATE_SURVIVES : FATE_UNKNOWN;
 }
 
-static struct incident_facts read_cluster_facts(const struct view *v, const struct journal_status *j,
-                                                const struct wiring *wiring)
+/* The facts of each node, with the results of its VMs. */
+struct node_facts {
+    struct incident_facts of_node[NODES_MAX + 1];
+    uint64_t start_sum_ms[NODES_MAX + 1];
+};
+
+static void count_vm(void *ctx, const struct vm_forecast *f)
 {
-    struct incident_facts f = {.quorum = j->quorum,
-                               .has_qnetd = shell_has_arbiter(v->shell),
-                               .isolated_side_takes_over = view_takeover_side(v) != 0,
-                               .has_spare_cable = wiring->bonded,
-                               .detection_ms = shell_ring_ms(v->shell),
-                               .self_stop_ms = shell_self_stop_ms(v->shell)};
-    struct journal_witness_status witness;
-    node_set present = 0;
+    struct node_facts *all = ctx;
+    struct incident_facts *node = &all->of_node[f->from];
 
-    journal_witness_status(v->journal, &witness);
-    f.witness_ms = (uint32_t)(witness.takeover_ms + witness.latency_ms * FAILOVER_IOS);
-    for (const struct journal_peer_status *p = j->peers; p < j->peers + j->n_peers; p++) {
-        if (p->member.kind == JOURNAL_WITNESS) {
-            f.witness_votes = p->member.votes > 0;
-        } else if (p->member.kind == JOURNAL_NODE && p->member.votes > 0) {
-            f.voters++;
-            present |= view_member_can_vote(v, p) ? NODE_BIT(p->member.node) : 0;
-        } else if (p->member.rests) {
-            f.vote_is_suspended = true;
-        }
-    }
-    f.witness_ms += f.vote_is_suspended ? MEMBERS_EXPECT_MS : 0;
-    f.present_nodes = present;
-    f.present = (unsigned)__builtin_popcountll(present);
-    f.witness_works = (present & ~shell_witness_writers(v->shell)) == 0;
-    f.fate[LIFELINE_PEERS] = fate_of_route(wiring->links);
-    f.fate[LIFELINE_WITNESS] = fate_of_route(wiring->witness);
-    return f;
-}
-
-struct incident_facts view_incident_facts(const struct view *v)
-{
-    struct journal_status *j = calloc(1, sizeof *j);
-    struct incident_facts f = {0};
-
-    if (j != NULL) {
-        journal_status(v->journal, j);
-        f = read_cluster_facts(v, j, &(struct wiring){0});
-    }
-    free(j);
-    return f;
-}
-
-static void count_vm(void *ctx, const struct restart_forecast *f)
-{
-    struct incident_facts *of_node = ctx;
-
-    of_node[f->from].vms_restarting += f->to != 0;
-    of_node[f->from].vms_down += f->to == 0;
-}
-
-/* Returns false if memory runs out. */
-static bool count_vms(const struct view *v, struct incident_facts *of_node)
-{
-    struct err err = ERR_INIT;
-    struct plan p;
-    int rc;
-
-    if (view_takeover_side(v) == 0) {
-        return core_forecast_restarts(v->s, &v->world, count_vm, of_node) == 0;
-    }
-    if (plan_init(&p, v, &err) != 0) {
-        return false;
-    }
-    view_assume_takeover(v, &p);
-    rc = core_forecast_restarts(p.s, &p.world, count_vm, of_node);
-    plan_fini(&p);
-    return rc == 0;
+    node->vms_restarting += f->candidate != 0;
+    node->vms_down += f->candidate == 0;
+    all->start_sum_ms[f->from] += f->start_ms;
+    node->start_ms = (uint32_t)MAX(all->start_sum_ms[f->from] / (node->vms_restarting + node->vms_down), 1);
 }
 
 static void add_outcome(struct rows *rows, const struct incident_outcome *o, uint32_t node)
@@ -289,31 +226,26 @@ static void append_forecast(struct json_object *list, const struct view *v,
     }
 }
 
-struct json_object *view_incident_forecasts(const struct view *v, const struct journal_status *j,
-                                            const struct wiring *wiring)
+struct json_object *view_incident_forecasts(const struct view *v, const struct wiring *wiring)
 {
     struct json_object *list = json_object_new_array();
-    struct incident_facts cluster, of_node[NODES_MAX + 1];
-    node_set needed = storage_nodes_with_tolerance(v->s, 0);
+    struct forecast_basis b = view_forecast_basis(v);
+    struct node_facts all = {0};
 
-    if (v->shell == NULL || v->journal == NULL || !v->quorate || __builtin_popcountll(v->world.members) < 2) {
+    if (b.cluster.present == 0 || !v->quorate || __builtin_popcountll(v->world.members) < 2) {
         return list;
     }
-    cluster = read_cluster_facts(v, j, wiring);
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        of_node[id] = cluster;
-        of_node[id].lacks_vote = (cluster.present_nodes & NODE_BIT(id)) == 0;
-        of_node[id].disk_ms = (uint32_t)journal_majority_write_ms(v->journal, id) * FAILOVER_WRITES;
-        of_node[id].storage_needs_host = (needed & NODE_BIT(id)) != 0;
-        if (state_node(v->s, id) != NULL) {
-            incident_read_state(v->s, &v->s->node[id], &of_node[id]);
-        }
+    b.cluster.has_spare_cable = wiring->bonded;
+    b.cluster.fate[LIFELINE_PEERS] = fate_of_route(wiring->links);
+    b.cluster.fate[LIFELINE_WITNESS] = fate_of_route(wiring->witness);
+    for (node_set left = view_nodes_online(v->s); left != 0; left &= left - 1) {
+        all.of_node[node_set_first(left)] = forecast_node_facts(&b, node_set_first(left));
     }
-    if (!count_vms(v, of_node)) {
+    if (forecast_each_crash(&b, &(struct forecast_listener){.vm = count_vm, .ctx = &all}) != 0) {
         return list;
     }
-    for (enum incident incident = 0; incident < INCIDENTS && cluster.present != 0; incident++) {
-        append_forecast(list, v, of_node, incident);
+    for (enum incident incident = 0; incident < INCIDENTS; incident++) {
+        append_forecast(list, v, all.of_node, incident);
     }
     return list;
 }

@@ -9,7 +9,7 @@
 #include "common/units.h"
 #include "core/fence/policy.h"
 #include "service/view_cold_start.h"
-#include "service/view_takeover.h"
+#include "service/view_forecast.h"
 #include "service/view_zone.h"
 #include "shell/cluster/members.h"
 
@@ -280,7 +280,7 @@ static void report_no_spare_vote(const struct view *v, const struct journal_stat
 {
     unsigned votes = view_present_votes(v, j);
     node_set unable = nodes_unable_to_vote(v, j);
-    char hint[TEXT_SIZE + 400];
+    char hint[TEXT_SIZE + 400], text[1000];
 
     /* With all members present, two nodes without a witness have their own problem. */
     if ((unable == 0 && !witness_is_missing(j)) || __builtin_popcountll(v->world.members) < 2) {
@@ -290,10 +290,11 @@ static void report_no_spare_vote(const struct view *v, const struct journal_stat
         return;
     }
     suggest_spare_vote(v, j, unable, hint, sizeof hint);
-    view_put_problem(
-        list, PROBLEM_NO_SPARE_VOTE, v->cluster, hint,
-        "one more failure would cost the cluster its quorum: it needs %u vote%s, and has no more", j->quorum,
-        j->quorum == 1 ? "" : "s");
+    text_format(text, sizeof text,
+                "one more failure would cost the cluster its quorum: it needs %u vote%s, and has no more",
+                j->quorum, j->quorum == 1 ? "" : "s");
+    view_describe_takeover(v, text, sizeof text);
+    view_put_problem(list, PROBLEM_NO_SPARE_VOTE, v->cluster, hint, "%s", text);
 }
 
 void view_spare_vote_problem(const struct view *v, struct problems *list)
@@ -324,10 +325,10 @@ struct json_object *view_quorum(const struct view *v)
     view_put_time(o, "time", v->s->time_ms);
     view_put(o, "witness", j != NULL ? witness_status_to_json(v, j) : NULL);
     view_put(o, "members", list);
-    view_put(o, "network_outage", view_network_outage(v, &wiring));
+    view_put(o, "network_outage", v->quorate ? view_network_outage(v, &wiring) : json_object_new_array());
     view_put(o, "wiring", view_wiring(v, &wiring));
     if (j != NULL) {
-        view_put(o, "forecasts", view_incident_forecasts(v, j, &wiring));
+        view_put(o, "forecasts", view_incident_forecasts(v, &wiring));
         view_put(o, "zone_forecasts", view_zone_forecasts(v));
         put_failure_tolerance(o, v, j);
     }

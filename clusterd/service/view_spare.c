@@ -1,11 +1,13 @@
 /* view_spare.c - reports how many nodes can fail, and which VMs could not restart on another node. */
 #include "service/view_impl.h"
 #include "service/view_fence.h"
+#include "service/view_forecast.h"
 #include "service/view_host_storage.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/placement/impl.h"
 #include "core/room/room.h"
@@ -43,9 +45,37 @@ static void describe_unplaced_vms(const struct view *v, const struct spare *sp, 
     }
 }
 
+/* Counts the loss of one node from the forecasts of its VMs. */
+static void count_vm_after_takeover(void *ctx, const struct vm_forecast *f)
+{
+    struct spare *sp = ctx;
+
+    sp->vms++;
+    if (f->candidate != 0 || (sp->lost & ~NODE_BIT(f->from)) != 0) {
+        return;
+    }
+    if (sp->without < SPARE_NAMED) {
+        sp->vm[sp->without] = f->vm;
+    }
+    sp->without++;
+    sp->lost = NODE_BIT(f->from);
+    sp->nodes = 0;
+}
+
+static bool compute_spare(const struct view *v, bool by_priority, struct spare *sp)
+{
+    if (view_takeover_side(v) != 0) { /* the next loss changes the nodes that accept VMs */
+        *sp = (struct spare){.nodes = 1};
+        return view_forecast_each_crash(v, count_vm_after_takeover, sp) && sp->vms > 0;
+    }
+    return v->quorate &&
+           core_spare_if(v->s, &v->world, &(struct spare_case){.by_priority = by_priority}, sp) == 0 &&
+           sp->vms > 0;
+}
+
 bool view_spare(const struct view *v, struct spare *sp)
 {
-    return v->quorate && core_spare(v->s, &v->world, NULL, 0, sp) == 0 && sp->vms > 0;
+    return compute_spare(v, false, sp);
 }
 
 unsigned view_spare_nodes(const struct view *v, const struct spare *sp)
@@ -67,7 +97,13 @@ static unsigned tolerated_node_losses(const struct view *v, const struct journal
         return UINT_MAX;
     }
     spare = view_spare_votes(v, j);
-    return spare == 0 && view_half_goes_on(v) ? 1 : spare;
+    return spare == 0 && (view_half_goes_on(v) || view_takeover_side(v) != 0) ? 1 : spare;
+}
+
+static void append_quorum_caveat(unsigned tolerated_losses, char *text, size_t size)
+{
+    text_append(text, size, "; however, the cluster loses quorum if it loses %u node%s", tolerated_losses + 1,
+                tolerated_losses == 0 ? "" : "s");
 }
 
 /* Like view_spare_nodes(), the figures count no more losses than fencing and the storage tolerate. */
@@ -96,44 +132,70 @@ static void put_spare_by_priority(const struct view *v, const struct spare *sp, 
     }
     text_append(text, sizeof text, "%s", plans[room_mode(v->s)]);
     if (exceeds_quorum) {
-        text_append(text, sizeof text, "; however, the cluster loses quorum if it loses %u node%s",
-                    tolerated_losses + 1, tolerated_losses == 0 ? "" : "s");
+        append_quorum_caveat(tolerated_losses, text, sizeof text);
     }
     view_put(o, "spare_nodes_by_priority", figures);
     view_put_text(o, "room_by_priority", differs ? text : NULL);
 }
 
+/* Names what would prevent a restart, however much capacity there is. */
+static void append_recovery_caveat(const struct view *v, char *text, size_t size)
+{
+    const node_set failing = view_nodes_with_unprotected_vms(v);
+    node_set unfenced = 0;
+    char names[150];
+
+    for (node_set left = view_nodes_online(v->s) & ~failing; left != 0; left &= left - 1) {
+        const struct node *n = &v->s->node[node_set_first(left)];
+
+        unfenced |=
+            !incident_node_can_be_fenced(v->s, n) && view_vms_on(v->s, n->id) > 0 ? NODE_BIT(n->id) : 0;
+    }
+    view_fence_caveat(v, text + strlen(text), size - strlen(text));
+    if (v->s->disarm.index != 0) {
+        text_append(text, size, "; but no VM restarts while high availability is paused");
+    } else if (unfenced != 0) {
+        text_append(text, size, "; but %s cannot be fenced, so a restart needs an operator",
+                    view_names_text(v, unfenced, names, sizeof names));
+    }
+}
+
+static void describe_spare(const struct view *v, const struct spare *sp, unsigned tolerated_losses,
+                           char *text, size_t size)
+{
+    char without[900];
+
+    describe_unplaced_vms(v, sp, without, sizeof without);
+    if (sp->nodes == 0) {
+        text_format(text, size, "not enough to fail over the VMs of a lost node%s%s", without[0] ? ": " : "",
+                    without);
+        view_fence_caveat(v, text + strlen(text), size - strlen(text));
+        return;
+    }
+    text_format(text, size, "enough to restart all VMs after the loss of any %u node%s", sp->nodes,
+                sp->nodes == 1 ? "" : "s");
+    if (sp->nodes > tolerated_losses) {
+        append_quorum_caveat(tolerated_losses, text, size);
+    }
+    text_append(text, size, "%s%s", without[0] ? "; " : "", without);
+    view_storage_caveat(v, tolerated_losses > 0 ? MIN(tolerated_losses, sp->nodes) : sp->nodes,
+                        text + strlen(text), size - strlen(text));
+    append_recovery_caveat(v, text, size);
+}
+
 void view_put_spare(const struct view *v, const struct journal_status *j, struct json_object *o)
 {
-    char text[1400], without[900];
-    unsigned borne = tolerated_node_losses(v, j);
+    const unsigned tolerated_losses = tolerated_node_losses(v, j);
     struct spare sp = {.vms = 0};
-    bool known = v->quorate &&
-                 core_spare_if(v->s, &v->world, &(struct spare_case){.by_priority = true}, &sp) == 0 &&
-                 sp.vms > 0;
+    const bool known = compute_spare(v, true, &sp);
+    char text[1600] = "";
 
     if (known) {
-        describe_unplaced_vms(v, &sp, without, sizeof without);
-        if (sp.nodes == 0) {
-            (void)snprintf(text, sizeof text, "not enough to fail over the VMs of a lost node%s%s",
-                           without[0] ? ": " : "", without);
-        } else if (sp.nodes > borne) {
-            (void)snprintf(text, sizeof text,
-                           "enough to restart all VMs after the loss of any %u node%s; however, the cluster "
-                           "loses quorum if it loses %u node%s%s%s",
-                           sp.nodes, sp.nodes == 1 ? "" : "s", borne + 1, borne == 0 ? "" : "s",
-                           without[0] ? "; " : "", without);
-        } else {
-            (void)snprintf(text, sizeof text, "enough to restart all VMs after the loss of any %u node%s%s%s",
-                           sp.nodes, sp.nodes == 1 ? "" : "s", without[0] ? "; " : "", without);
-        }
-        view_storage_caveat(v, borne > 0 && borne < sp.nodes ? borne : sp.nodes, text + strlen(text),
-                            sizeof text - strlen(text));
-        view_fence_caveat(v, text + strlen(text), sizeof text - strlen(text));
+        describe_spare(v, &sp, tolerated_losses, text, sizeof text);
     }
     view_put(o, "spare_nodes", known ? json_object_new_int((int)view_spare_nodes(v, &sp)) : NULL);
-    view_put_text(o, "room", known ? text : NULL);
-    put_spare_by_priority(v, &sp, borne, o);
+    view_put_text(o, "room", text);
+    put_spare_by_priority(v, &sp, tolerated_losses, o);
 }
 
 /* Names a drained node if it could take one of the VMs that lack a node. */
@@ -246,12 +308,13 @@ void view_room_problem(const struct view *v, struct problems *list)
  * placement. */
 struct restart_problems {
     const struct state *s;
-    struct restart_forecast first[VM_PROBLEMS_MAX];
+    struct vm_forecast first[VM_PROBLEMS_MAX];
+    char why[VM_PROBLEMS_MAX][TEXT_SIZE];
     unsigned count;
 };
 
 /* Whether volume-lost, vm-holds-last-copy or vm-tied-to-host already gives the cause. */
-static bool has_more_specific_problem(const struct state *s, const struct restart_forecast *f)
+static bool has_more_specific_problem(const struct state *s, const struct vm_forecast *f)
 {
     node_set hosts;
 
@@ -264,27 +327,30 @@ static bool has_more_specific_problem(const struct state *s, const struct restar
            (vm_is_tied(s, f->vm, &hosts, NULL) && (hosts & ~NODE_BIT(f->from)) == 0);
 }
 
-static void collect_vm_that_would_stay_down(void *ctx, const struct restart_forecast *f)
+/* An obstacle of the whole node, such as a lack of fencing, has its own problem. */
+static void collect_vm_that_would_stay_down(void *ctx, const struct vm_forecast *f)
 {
     struct restart_problems *p = ctx;
 
-    if (f->to != 0 || (f->no_other_node && p->count >= VM_PROBLEMS_MAX) ||
+    if (f->candidate != 0 || (f->no_other_node && p->count >= VM_PROBLEMS_MAX) ||
         has_more_specific_problem(p->s, f)) {
         return;
     }
     if (p->count < VM_PROBLEMS_MAX) {
+        text_copy(p->why[p->count], TEXT_SIZE, f->why);
         p->first[p->count] = *f;
+        p->first[p->count].why = p->why[p->count];
     }
     p->count++;
 }
 
 /* Whether another node could restart the VM if it had more free capacity. */
-static bool lacks_only_capacity(const struct decide *d, const struct restart_forecast *f)
+static bool lacks_only_capacity(const struct decide *d, const struct vm_forecast *f)
 {
     return (place_restart_nodes(d, f->vm) & ~place_kept_apart(f->vm) & ~NODE_BIT(f->from)) != 0;
 }
 
-static void report_vm_that_would_stay_down(const struct decide *d, const struct restart_forecast *f,
+static void report_vm_that_would_stay_down(const struct decide *d, const struct vm_forecast *f,
                                            struct problems *list)
 {
     const struct node *drained = state_node(d->s, explain_drained_node_for_failover(d, f->vm));
@@ -308,7 +374,7 @@ static void report_vm_that_would_stay_down(const struct decide *d, const struct 
 }
 
 /* For a VM on the only active node. Reports a drained node that could restart it, and then returns true. */
-static bool report_needed_drained_node(const struct decide *d, const struct restart_forecast *f,
+static bool report_needed_drained_node(const struct decide *d, const struct vm_forecast *f,
                                        struct problems *list)
 {
     const struct node *drained = state_node(d->s, explain_drained_node_for_failover(d, f->vm));
@@ -393,8 +459,7 @@ void view_restart_problems(const struct view *v, struct problems *list)
 {
     struct restart_problems p = {.s = v->s};
 
-    if (v->quorate && core_forecast_restarts(v->s, &v->world, collect_vm_that_would_stay_down, &p) == 0 &&
-        p.count > 0) {
+    if (view_forecast_each_crash(v, collect_vm_that_would_stay_down, &p) && p.count > 0) {
         report_collected_vms(v, &p, list);
     }
     report_missing_media(v, list);

@@ -1,187 +1,80 @@
 #include "service/view_zone.h"
 
+#include <glib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "common/units.h"
-#include "core/explain/failover.h"
-#include "core/node/isolation.h"
 #include "core/node/zone.h"
-#include "service/plan.h"
+#include "service/view_forecast.h"
 #include "service/view_impl.h"
-#include "service/view_takeover.h"
 
 #define VMS_NAMED      5
 #define ZONE_TEXT_SIZE 1200
 
-/* Nodes that lose their power, or the connection to the others. */
-struct failure {
+/* A failure of a zone, and the count of what it does to the VMs. */
+struct zone_case {
     const char *zone;
-    bool is_split;
-    node_set nodes; /* those of the zone; in a split, possibly all the others instead */
+    struct failure failure; /* in a split, possibly of all nodes outside the zone */
+    struct failure_forecast forecast;
+    unsigned own, restarting, kept; /* VMs of the failed nodes */
+    uint32_t first_ms, last_ms;     /* of the restarts */
+    GPtrArray *down;                /* all VMs that do not run afterwards */
+    struct json_object *hanging;    /* names */
 };
 
-/* Whether something with this label is among `nodes`. A label without nodes is a third place. */
-static bool is_located_at(const struct state *s, const char *label, node_set nodes)
+static void count_vm(void *ctx, const struct vm_forecast *f)
 {
-    return (zone_nodes(s, label) & nodes) != 0;
-}
+    struct zone_case *t = ctx;
+    const bool is_own = (t->failure.nodes & NODE_BIT(f->from)) != 0;
 
-static bool uses_volume_at(const struct state *s, const struct vm *vm, node_set nodes)
-{
-    for (unsigned i = 0; i < vm->disks; i++) {
-        const struct volume *volume = vm_volume(s, vm->disk[i]);
-
-        if (volume != NULL && is_located_at(s, volume->zone, nodes)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_volume_at(const struct state *s, node_set nodes)
-{
-    for (unsigned i = 0; i < s->volumes; i++) {
-        if (is_located_at(s, s->volume[i]->zone, nodes)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void lose_volumes_at(struct state *scratch, node_set nodes)
-{
-    for (unsigned i = 0; i < scratch->volumes; i++) {
-        if (is_located_at(scratch, scratch->volume[i]->zone, nodes)) {
-            scratch->volume[i]->online = 0;
-        }
+    t->own += is_own;
+    t->kept += is_own && (f->outcome == VM_KEEPS_RUNNING || f->outcome == VM_HANGS);
+    if (f->outcome == VM_RESTARTS) {
+        t->first_ms = t->restarting++ == 0 ? f->down_ms : MIN(t->first_ms, f->down_ms);
+        t->last_ms = MAX(t->last_ms, f->down_ms);
+    } else if (f->outcome == VM_HANGS) {
+        append_text(t->hanging, f->vm->name);
+    } else if (f->outcome != VM_KEEPS_RUNNING) {
+        g_ptr_array_add(t->down, f->vm);
     }
 }
 
-void view_lose_volumes_of_zone(struct state *scratch, const char *zone)
+static int compare_by_priority(const void *a, const void *b)
 {
-    lose_volumes_at(scratch, zone_nodes(scratch, zone));
+    const struct vm *x = *(struct vm *const *)a, *y = *(struct vm *const *)b;
+
+    return x->set.priority != y->set.priority ? (int)y->set.priority - (int)x->set.priority
+                                              : strcmp(x->name, y->name);
 }
 
-/* ---- quorum and times ---- */
-
-/* K11 */
-static bool others_would_leave_running(const struct view *v, node_set nodes)
+static struct json_object *list_down_vms(struct zone_case *t, unsigned by_priority[PRIO_HIGH + 1])
 {
-    struct split_forecast forecast;
+    struct json_object *names = json_object_new_array();
 
-    return !has_volume_at(v->s, ~nodes) && split_forecast(v->s, &v->world, nodes, &forecast) &&
-           forecast.keeps;
-}
+    g_ptr_array_sort(t->down, compare_by_priority);
+    for (unsigned i = 0; i < t->down->len; i++) {
+        const struct vm *vm = t->down->pdata[i];
 
-/* Returns the outcome for the node that recovers last, or not at all. */
-static struct group_outcome forecast_outcome(const struct view *v, const struct failure *f)
-{
-    const struct incident_facts cluster = view_incident_facts(v);
-    const char *witness = zone_of_witness(v->s);
-    const struct group_facts group = {
-        .voters = (unsigned)__builtin_popcountll(cluster.present_nodes & f->nodes),
-        .is_split = f->is_split,
-        .reaches_witness = !is_located_at(v->s, witness, ~f->nodes),
-        .others_reach_witness = !is_located_at(v->s, witness, f->nodes),
-        .loses_volume = has_volume_at(v->s, ~f->nodes),
-        .is_left_running = f->is_split && others_would_leave_running(v, f->nodes)};
-    struct group_outcome worst = {.keeps_quorum = true};
-    bool is_first = true;
-
-    for (node_set left = f->nodes & view_nodes_online(v->s); left != 0; left &= left - 1) {
-        struct incident_facts facts = cluster;
-        struct group_outcome o;
-
-        incident_read_state(v->s, &v->s->node[node_set_first(left)], &facts);
-        o = incident_forecast_group(&facts, &group);
-        if (is_first ||
-            (worst.own.start_ms != 0 && (o.own.start_ms == 0 || o.own.after_ms > worst.own.after_ms))) {
-            worst = o;
-        }
-        is_first = false;
+        append_text(names, vm->name);
+        by_priority[vm->set.priority]++;
     }
-    return worst;
+    return names;
 }
 
-struct group_outcome view_zone_power_loss(const struct view *v, const char *zone)
+static bool keeps_quorum(const struct forecast_basis *b, struct failure failure)
 {
-    return forecast_outcome(v, &(struct failure){.zone = zone, .nodes = zone_nodes(v->s, zone)});
+    struct failure_forecast forecast;
+
+    forecast_nodes(b, failure, &forecast);
+    return forecast.keeps_quorum;
 }
 
-/* ---- the VMs ---- */
-
-struct fates {
-    unsigned own, restarting;   /* VMs of the failed nodes */
-    uint32_t first_ms, last_ms; /* of the restarts */
-    struct json_object *down;   /* names, by priority; with the displaced VMs */
-    unsigned by_priority[PRIO_HIGH + 1];
-    struct json_object *hanging; /* names of the VMs that keep running without a volume */
-};
-
-static void count_restart(void *ctx, const struct vm_failover *f)
+bool view_zone_loss_keeps_quorum(const struct view *v, const char *zone)
 {
-    struct fates *fates = ctx;
+    const struct forecast_basis b = view_forecast_basis(v);
 
-    if (f->to != 0) {
-        fates->first_ms = fates->restarting++ == 0 ? f->down_ms : MIN(fates->first_ms, f->down_ms);
-        fates->last_ms = MAX(fates->last_ms, f->down_ms);
-    }
-}
-
-static void ignore_step(void *ctx, const struct room_step *step, bool needs_approval)
-{
-    (void)ctx;
-    (void)step;
-    (void)needs_approval;
-}
-
-static bool stops_vms(const struct incident_outcome *o)
-{
-    return o->effect != EFFECT_NONE && o->effect != EFFECT_KEEPS_WITHOUT_QUORUM;
-}
-
-/* `after` is the state after the failover, or NULL if there is none. */
-static void list_fates(const struct view *v, const struct failure *f, const struct group_outcome *o,
-                       const struct state *after, struct fates *fates)
-{
-    for (int priority = PRIO_HIGH; priority >= PRIO_NONE; priority--) {
-        for (unsigned i = 0; i < v->s->vms; i++) {
-            const struct vm *vm = v->s->vm[i];
-            bool is_own = (vm_claim_set(vm) & f->nodes) != 0;
-
-            if ((int)vm->set.priority != priority || vm->claims == 0) {
-                continue;
-            }
-            fates->own += is_own;
-            if (after != NULL ? after->vm[i]->claims == 0 : stops_vms(is_own ? &o->own : &o->others)) {
-                append_text(fates->down, vm->name);
-                fates->by_priority[priority]++;
-            } else if (uses_volume_at(v->s, vm, is_own && after == NULL ? ~f->nodes : f->nodes)) {
-                append_text(fates->hanging, vm->name);
-            }
-        }
-    }
-}
-
-static void forecast_fates(const struct view *v, const struct failure *f, const struct group_outcome *o,
-                           struct fates *fates)
-{
-    struct err err = ERR_INIT;
-    struct plan p;
-
-    if (o->own.start_ms == 0 || plan_init(&p, v, &err) != 0) {
-        list_fates(v, f, o, NULL, fates);
-        return;
-    }
-    view_assume_takeover(v, &p);
-    lose_volumes_at(p.s, f->nodes);
-    (void)failover_predict(p.s, &p.world, f->nodes & view_nodes_online(v->s),
-                           o->own.after_ms - o->own.start_ms,
-                           &(struct failover_listener){
-                               .vm = count_restart, .step = ignore_step, .ctx = fates, .unattended = true});
-    list_fates(v, f, o, p.s, fates);
-    plan_fini(&p);
+    return keeps_quorum(&b, (struct failure){FAILURE_POWER_LOSS, zone_nodes(v->s, zone)});
 }
 
 /* ---- the words ---- */
@@ -199,148 +92,158 @@ static const char *name_of_stop(const struct incident_outcome *o)
     return o->effect == EFFECT_PAUSE ? "paused" : "stopped";
 }
 
-static void describe_restarts(const struct group_outcome *o, const struct fates *fates,
-                              char text[ZONE_TEXT_SIZE])
+static void describe_restarts(const struct zone_case *t, char text[ZONE_TEXT_SIZE])
 {
-    if (fates->restarting == 0) {
-        text_append(text, ZONE_TEXT_SIZE, "none of its VMs can restart elsewhere");
-        return;
+    text_append(text, ZONE_TEXT_SIZE, "VMs that restart elsewhere: %u of %u, after about %s", t->restarting,
+                t->own, view_whole_seconds(t->first_ms).text);
+    if (t->last_ms > t->first_ms + 1000) {
+        text_append(text, ZONE_TEXT_SIZE, " to %s", view_whole_seconds(t->last_ms).text);
     }
-    text_append(text, ZONE_TEXT_SIZE, "VMs that restart elsewhere: %u of %u, after about %s",
-                fates->restarting, fates->own, view_whole_seconds(fates->first_ms).text);
-    if (fates->last_ms > fates->first_ms + 1000) {
-        text_append(text, ZONE_TEXT_SIZE, " to %s", view_whole_seconds(fates->last_ms).text);
-    }
-    if (o->needs_fence_devices) {
+    if (t->forecast.needs_fence_devices) {
         text_append(text, ZONE_TEXT_SIZE, ", if its fence devices stay reachable");
     }
+    if (t->kept > 0) {
+        text_append(text, ZONE_TEXT_SIZE, "; %u keep%s running there", t->kept, t->kept == 1 ? "s" : "");
+    }
 }
 
-static void describe_own_vms(const struct failure *f, const struct group_outcome *o,
-                             const struct fates *fates, char text[ZONE_TEXT_SIZE])
+static void describe_own_vms(const struct zone_case *t, char text[ZONE_TEXT_SIZE])
 {
-    if (fates->own == 0) {
+    static const char *const causes[DOWN_CAUSES] = {[DOWN_LOSES_QUORUM] = "",
+                                                    [DOWN_UNFENCED] =
+                                                        " until you confirm that the hosts are off",
+                                                    [DOWN_DISARMED] = ", because high availability is paused",
+                                                    [DOWN_STORAGE] = ", because the storage stops"};
+    const struct incident_outcome *own = &t->forecast.own;
+
+    if (t->own == 0) {
         text_append(text, ZONE_TEXT_SIZE, "no VM runs there");
-    } else if (o->own.start_ms != 0) {
-        describe_restarts(o, fates, text);
-    } else if (!stops_vms(&o->own)) {
-        text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) keep running, but cannot be managed", fates->own);
-    } else if (f->is_split) {
-        text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) are %s after about %s", fates->own,
-                    name_of_stop(&o->own), view_whole_seconds(o->own.after_ms).text);
+    } else if (t->restarting > 0) {
+        describe_restarts(t, text);
+    } else if (t->kept == t->own) {
+        text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) keep running, but cannot be managed", t->own);
+    } else if (incident_stops_vms(own)) {
+        text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) are %s after about %s", t->own - t->kept,
+                    name_of_stop(own), view_whole_seconds(own->after_ms).text);
+    } else if (causes[t->forecast.cause] != NULL) {
+        text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) stay down%s", t->own, causes[t->forecast.cause]);
     } else {
-        text_append(text, ZONE_TEXT_SIZE, "its VMs (%u) stay down%s", fates->own,
-                    o->own.effect == EFFECT_DOWN_UNFENCED ? " until you confirm that the hosts are off"
-                    : o->own.effect == EFFECT_DOWN_PAUSED ? ", because high availability is paused"
-                                                          : "");
+        text_append(text, ZONE_TEXT_SIZE, "none of its VMs can restart elsewhere");
     }
 }
 
-static void describe_failure(const struct failure *f, const struct group_outcome *o,
-                             const struct fates *fates, char text[ZONE_TEXT_SIZE])
+static void put_description(struct json_object *entry, struct zone_case *t)
 {
-    char priorities[TEXT_SIZE];
+    const struct failure_forecast *f = &t->forecast;
+    unsigned by_priority[PRIO_HIGH + 1] = {0};
+    struct json_object *down = list_down_vms(t, by_priority);
+    char text[ZONE_TEXT_SIZE], priorities[TEXT_SIZE];
 
-    text_copy(text, ZONE_TEXT_SIZE, o->keeps_quorum ? "quorum holds; " : "the cluster loses quorum; ");
-    describe_own_vms(f, o, fates, text);
-    if (stops_vms(&o->others)) {
-        text_append(text, ZONE_TEXT_SIZE, "; all other VMs are %s after about %s", name_of_stop(&o->others),
-                    view_whole_seconds(o->others.after_ms).text);
-    } else if (o->own.start_ms != 0 && list_length(fates->down) > 0) {
-        text_append(text, ZONE_TEXT_SIZE, "; %zu stay%s down (%s)", list_length(fates->down),
-                    list_length(fates->down) == 1 ? "s" : "",
-                    view_count_by_priority(fates->by_priority, priorities));
-        append_names(text, fates->down);
+    text_copy(text, sizeof text, f->keeps_quorum ? "quorum holds; " : "the cluster loses quorum; ");
+    describe_own_vms(t, text);
+    if (incident_stops_vms(&f->others)) {
+        text_append(text, sizeof text, "; all other VMs are %s after about %s", name_of_stop(&f->others),
+                    view_whole_seconds(f->others.after_ms).text);
+    } else if ((f->own.start_ms != 0 || t->restarting > 0) && t->down->len > 0) {
+        text_append(text, sizeof text, "; %u stay%s down (%s)", t->down->len, t->down->len == 1 ? "s" : "",
+                    view_count_by_priority(by_priority, priorities));
+        append_names(text, down);
     }
-    if (list_length(fates->hanging) > 0) {
-        text_append(text, ZONE_TEXT_SIZE, "; %zu running VM%s a volume", list_length(fates->hanging),
-                    list_length(fates->hanging) == 1 ? " loses" : "s lose");
-        append_names(text, fates->hanging);
+    if (list_length(t->hanging) > 0) {
+        text_append(text, sizeof text, "; %zu running VM%s a volume", list_length(t->hanging),
+                    list_length(t->hanging) == 1 ? " loses" : "s lose");
+        append_names(text, t->hanging);
     }
+    view_put_text(entry, "text", text);
+    view_put(entry, "vms_down", down);
 }
 
 #define QUORUM_HINT                                                                                          \
     "give no zone half of the votes: use a witness in a third place, and equally many nodes in each zone"
 #define WATCHDOG_HINT "set 'watchdog' in /etc/clusterd/clusterd.conf on those hosts, and restart clusterd"
 
-static const char *suggest_remedy(const struct view *v, const struct failure *f,
-                                  const struct group_outcome *o, const struct fates *fates,
-                                  char hint[TEXT_SIZE])
+static const char *suggest_remedy(const struct state *s, const struct zone_case *t, char hint[TEXT_SIZE])
 {
-    if (!o->keeps_quorum) {
+    const bool is_split = t->failure.kind == FAILURE_SPLIT;
+
+    if (!t->forecast.keeps_quorum) {
         return QUORUM_HINT;
     }
-    if (o->own.effect == EFFECT_DOWN_UNFENCED) {
+    if (t->forecast.cause == DOWN_UNFENCED) {
         return WATCHDOG_HINT;
     }
-    if (f->is_split && v->s->opt.no_quorum != NO_QUORUM_KEEP) {
+    if (is_split && s->opt.no_quorum != NO_QUORUM_KEEP) {
         return "to keep the VMs running: clusterctl option set no_quorum=keep on_split=keep";
     }
-    if (list_length(fates->down) == 0) {
+    if (t->down->len == 0) {
         return NULL;
     }
-    if (f->is_split && v->s->opt.on_split != SPLIT_KEEP) {
+    if (is_split && s->opt.on_split != SPLIT_KEEP) {
         return "to keep the VMs running: clusterctl option set on_split=keep";
     }
-    text_format(hint, TEXT_SIZE, "for each VM: clusterctl explain node --zone %s --if-lost", f->zone);
+    text_format(hint, TEXT_SIZE, "for each VM: clusterctl explain node --zone %s --if-lost", t->zone);
     return hint;
 }
 
-static void put_title(const struct view *v, const struct failure *f, struct json_object *entry)
+static void put_title(struct json_object *entry, const struct state *s, const struct zone_case *t)
 {
     char title[TEXT_SIZE];
 
-    if (!f->is_split) {
-        text_format(title, sizeof title, "zone '%s' loses power", f->zone);
-    } else if (f->nodes == zone_nodes(v->s, f->zone)) {
-        text_format(title, sizeof title, "zone '%s' is isolated from the other nodes", f->zone);
+    if (t->failure.kind != FAILURE_SPLIT) {
+        text_format(title, sizeof title, "zone '%s' loses power", t->zone);
+    } else if (t->failure.nodes == zone_nodes(s, t->zone)) {
+        text_format(title, sizeof title, "zone '%s' is isolated from the other nodes", t->zone);
     } else {
-        text_format(title, sizeof title, "the other nodes are isolated from zone '%s'", f->zone);
+        text_format(title, sizeof title, "the other nodes are isolated from zone '%s'", t->zone);
     }
     view_put_text(entry, "title", title);
 }
 
-static void append_forecast(struct json_object *list, const struct view *v, const struct failure *f,
-                            const struct group_outcome *o, const char *condition)
+static void append_forecast(struct json_object *list, const struct view *v, const char *zone,
+                            struct failure failure, const char *condition)
 {
-    struct fates fates = {.down = json_object_new_array(), .hanging = json_object_new_array()};
-    struct json_object *entry = json_object_new_object();
-    char text[ZONE_TEXT_SIZE], hint[TEXT_SIZE];
+    const struct forecast_basis b = view_forecast_basis(v);
+    g_autoptr(GPtrArray) down = g_ptr_array_new();
+    AUTO_JSON struct json_object *hanging = json_object_new_array();
+    struct zone_case t = {.zone = zone, .failure = failure, .down = down, .hanging = hanging};
+    struct json_object *entry;
+    char hint[TEXT_SIZE];
 
-    forecast_fates(v, f, o, &fates);
-    describe_failure(f, o, &fates, text);
-    view_put_text(entry, "event", f->is_split ? "zone-split" : "zone-power-loss");
-    view_put_text(entry, "zone", f->zone);
-    put_title(v, f, entry);
-    view_put(entry, "nodes", view_node_names(v, f->nodes));
+    if (forecast_failure(&b, failure, &(struct forecast_listener){.vm = count_vm, .ctx = &t}, &t.forecast) !=
+        0) {
+        return;
+    }
+    entry = json_object_new_object();
+    view_put_text(entry, "event", failure.kind == FAILURE_SPLIT ? "zone-split" : "zone-power-loss");
+    view_put_text(entry, "zone", zone);
+    put_title(entry, v->s, &t);
+    view_put(entry, "nodes", view_node_names(v, failure.nodes));
     view_put_text(entry, "condition", condition);
-    view_put_bool(entry, "keeps_quorum", o->keeps_quorum);
-    view_put_text(entry, "outcome", view_effect_key(o->own.effect));
-    view_put(entry, "after_ms", fates.restarting > 0 ? json_object_new_int64(fates.first_ms) : NULL);
-    view_put(entry, "until_ms", fates.restarting > 0 ? json_object_new_int64(fates.last_ms) : NULL);
-    view_put_int(entry, "vms_restarting", fates.restarting);
-    view_put_text(entry, "text", text);
-    view_put_text(entry, "hint", suggest_remedy(v, f, o, &fates, hint));
-    view_put(entry, "vms_down", fates.down);
-    view_put(entry, "vms_without_volume", fates.hanging);
+    view_put_bool(entry, "keeps_quorum", t.forecast.keeps_quorum);
+    view_put_text(entry, "outcome", t.restarting > 0 ? "restart" : view_effect_key(t.forecast.own.effect));
+    view_put(entry, "after_ms", t.restarting > 0 ? json_object_new_int64(t.first_ms) : NULL);
+    view_put(entry, "until_ms", t.restarting > 0 ? json_object_new_int64(t.last_ms) : NULL);
+    view_put_int(entry, "vms_restarting", t.restarting);
+    put_description(entry, &t);
+    view_put_text(entry, "hint", suggest_remedy(v->s, &t, hint));
+    view_put(entry, "vms_without_volume", json_object_get(hanging));
     append_json(list, entry);
 }
 
 /* Lists each side that can lose the split. The other side is left out if it is a zone with its own entry. */
 static void append_split_forecasts(struct json_object *list, const struct view *v, const char *zone)
 {
-    const struct failure own = {zone, true, zone_nodes(v->s, zone)};
-    const struct failure rest = {zone, true, v->world.members & ~own.nodes};
-    const struct group_outcome own_loses = forecast_outcome(v, &own), rest_loses = forecast_outcome(v, &rest);
-    const char *condition =
-        own_loses.keeps_quorum && rest_loses.keeps_quorum ? "the coordinator is on the other side" : NULL;
+    const struct forecast_basis b = view_forecast_basis(v);
+    const struct failure own = {FAILURE_SPLIT, zone_nodes(v->s, zone)};
+    const struct failure rest = {FAILURE_SPLIT, v->world.members & ~own.nodes};
+    const bool own_can_lose = keeps_quorum(&b, own), rest_can_lose = keeps_quorum(&b, rest);
+    const char *condition = own_can_lose && rest_can_lose ? "the coordinator is on the other side" : NULL;
 
-    if (own_loses.keeps_quorum || !rest_loses.keeps_quorum) {
-        append_forecast(list, v, &own, &own_loses, condition);
+    if (own_can_lose || !rest_can_lose) {
+        append_forecast(list, v, zone, own, condition);
     }
-    if (rest_loses.keeps_quorum &&
-        zone_nodes(v->s, v->s->node[node_set_first(rest.nodes)].zone) != rest.nodes) {
-        append_forecast(list, v, &rest, &rest_loses, condition);
+    if (rest_can_lose && zone_nodes(v->s, v->s->node[node_set_first(rest.nodes)].zone) != rest.nodes) {
+        append_forecast(list, v, zone, rest, condition);
     }
 }
 
@@ -360,10 +263,8 @@ struct json_object *view_zone_forecasts(const struct view *v)
     EACH_ZONE(v->s, zone)
     {
         if (can_be_forecast(v, zone)) {
-            const struct failure f = {zone, false, zone_nodes(v->s, zone)};
-            const struct group_outcome o = forecast_outcome(v, &f);
-
-            append_forecast(list, v, &f, &o, NULL);
+            append_forecast(list, v, zone, (struct failure){FAILURE_POWER_LOSS, zone_nodes(v->s, zone)},
+                            NULL);
             append_split_forecasts(list, v, zone);
         }
     }
@@ -372,14 +273,32 @@ struct json_object *view_zone_forecasts(const struct view *v)
 
 /* ---- problems ---- */
 
+static bool loss_keeps_quorum_of_complete_cluster(const struct view *v, const char *zone)
+{
+    const unsigned nodes = (unsigned)__builtin_popcountll(v->world.members);
+    const bool witness_votes = v->s->witness.index != 0 && nodes % 2 == 0; /* A12 */
+    const struct forecast_basis b = {.s = v->s,
+                                     .w = &v->world,
+                                     .quorate = true,
+                                     .cluster = {.voters = nodes,
+                                                 .present = nodes,
+                                                 .present_nodes = v->world.members,
+                                                 .quorum = (nodes + witness_votes) / 2 + 1,
+                                                 .witness_works = true,
+                                                 .witness_votes = witness_votes}};
+
+    return keeps_quorum(&b, (struct failure){FAILURE_POWER_LOSS, zone_nodes(v->s, zone)});
+}
+
 static void report_lost_quorum(const struct view *v, const char *zone, struct problems *list)
 {
     bool has_witness = v->s->witness.index != 0 && strcmp(zone_of_witness(v->s), zone) == 0;
 
-    if (!view_zone_power_loss(v, zone).keeps_quorum) {
+    if (!view_zone_loss_keeps_quorum(v, zone)) {
         view_put_problem(list, PROBLEM_ZONE_HOLDS_QUORUM, zone, QUORUM_HINT,
                          "the cluster loses quorum if zone '%s' fails%s", zone,
-                         has_witness ? ", because the witness is in that zone" : "");
+                         has_witness ? ", because the witness is in that zone" : "")
+            ->follows_absence = loss_keeps_quorum_of_complete_cluster(v, zone);
     }
 }
 

@@ -117,10 +117,13 @@ void play_where(struct rig *r, char **w, unsigned n)
     }
 }
 
+#define FIRST_START_MS 10000 /* after the failure */
+
 static void print_failover(void *ctx, const struct vm_failover *f)
 {
     (void)ctx;
-    printf("    %s: to node %u after %u ms: %s\n", f->vm->name, f->to, f->down_ms, f->why);
+    printf("    %s: to node %u after %u ms: %s\n", f->vm->name, f->to,
+           f->to != 0 ? FIRST_START_MS + f->down_ms : 0, f->why);
 }
 
 static void print_room_step(void *ctx, const struct room_step *step, bool needs_approval)
@@ -173,7 +176,7 @@ void play_if_lost(struct rig *r, char **w, unsigned n)
     }
     state_encode(r->s, &b);
     copy = state_decode(b.data, b.len, &err);
-    if (copy == NULL || failover_predict(copy, &r->w, nodes, 10000, &listener) != 0) {
+    if (copy == NULL || failover_predict(copy, &r->w, nodes, &listener) != 0) {
         die("out of memory", "");
     }
     state_free(copy);

@@ -109,6 +109,11 @@ check_PROGRAMS += tests/unit/test_kinds
 tests_unit_test_kinds_SOURCES = tests/unit/test_kinds.c
 tests_unit_test_kinds_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_kinds_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/test_vm_forecast
+tests_unit_test_vm_forecast_SOURCES = tests/unit/test_vm_forecast.c tests/bench/crowded.c tests/bench/model.c
+tests_unit_test_vm_forecast_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_vm_forecast_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_room
 tests_unit_test_room_SOURCES = tests/unit/test_room.c tests/bench/crowded.c tests/bench/model.c
 tests_unit_test_room_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

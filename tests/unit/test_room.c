@@ -148,7 +148,7 @@ static void predict(node_set lost, struct forecast *f)
         f->automatic[i] = f->final[i] = UINT32_MAX;
     }
     assert_int_equal(
-        failover_predict(copy, &w, lost, 0,
+        failover_predict(copy, &w, lost,
                          &(struct failover_listener){.vm = record_failover, .step = record_step, .ctx = f}),
         0);
     for (unsigned i = 0; i < s->vms; i++) {

@@ -76,6 +76,13 @@ static void keep_forecast(void *ctx, const struct restart_forecast *f)
     }
 }
 
+uint32_t failover_node_of(const struct state *s, const struct vm *vm)
+{
+    uint32_t where = vm->claims != 0 ? vm_where(s, vm) : 0;
+
+    return where == 0 && vm->claims != 0 ? vm->claim[0].node : where;
+}
+
 static void mark_lost_vms(struct simulation *sim, node_set nodes)
 {
     struct decide d;
@@ -85,9 +92,10 @@ static void mark_lost_vms(struct simulation *sim, node_set nodes)
     for (unsigned i = 0; i < sim->s->vms; i++) {
         struct vm *vm = sim->s->vm[i];
         struct vm_fate *fate = &sim->fate[i];
+        uint32_t node = failover_node_of(sim->s, vm);
 
         fate->failover.vm = vm;
-        fate->failover.from = node_set_first(vm_claim_set(vm) & nodes);
+        fate->failover.from = node != 0 && (nodes & NODE_BIT(node)) != 0 ? node : 0;
         fate->excluded =
             fate->forecast_down && (vm->next != NULL || (place_restart_nodes(&d, vm) & ~nodes) == 0);
         vm->lacks |= fate->failover.from != 0 ? vm->readiness.reporters[FINDING_UNFIT_HOST] : 0;
@@ -126,7 +134,6 @@ static void record_restart(struct simulation *sim, struct vm_fate *fate, uint32_
 
     f->to = node;
     f->down_ms = (uint32_t)MIN(sim->round_ms + MAX(queue_ms, delay_ms) + start_ms, UINT32_MAX);
-    f->measured = f->vm->pace.start_ms != 0;
     sim->started[sim->starts++] = (unsigned)(fate - sim->fate);
 }
 
@@ -177,7 +184,13 @@ static void predict_start(struct simulation *sim, const struct decide *d, struct
 static void note_why_unplaced_vms_wait(struct simulation *sim, struct decide *d)
 {
     for (struct vm_fate *fate = sim->fate; fate < sim->fate + sim->s->vms; fate++) {
-        if (fate->failover.from != 0 && !fate->forecast_down && fate->failover.vm->unit == 0) {
+        if (fate->failover.from == 0 || fate->forecast_down || fate->failover.vm->unit != 0) {
+            continue;
+        }
+        if (fate->failover.vm->claims != 0 && fate->forecast_to != 0) {
+            text_copy(fate->failover.why, TEXT_SIZE, "the VM's migration would fail, so it starts again");
+            record_restart(sim, fate, fate->forecast_to, 0);
+        } else {
             decide_vm(d, fate->failover.vm);
             text_copy(fate->failover.why, TEXT_SIZE, d->note);
         }
@@ -274,10 +287,10 @@ static int simulate(struct simulation *sim, node_set nodes)
     return rc;
 }
 
-int failover_predict(struct state *scratch, const struct world *w, node_set nodes, uint32_t earliest_start_ms,
+int failover_predict(struct state *scratch, const struct world *w, node_set nodes,
                      const struct failover_listener *listener)
 {
-    struct simulation sim = {.s = scratch, .w = *w, .listener = listener, .round_ms = earliest_start_ms};
+    struct simulation sim = {.s = scratch, .w = *w, .listener = listener};
     int rc = RC_NO_MEMORY;
 
     sim.fate = calloc(scratch->vms + 1, sizeof *sim.fate);

@@ -1,4 +1,4 @@
-/* failover.h - simulates the loss of nodes with the real placement, for `explain node --if-lost`. */
+/* failover.h - simulates the loss of nodes with the real placement, for forecast.c. */
 #ifndef CLUSTERD_CORE_EXPLAIN_FAILOVER_H
 #define CLUSTERD_CORE_EXPLAIN_FAILOVER_H
 
@@ -9,8 +9,7 @@ struct vm_failover {
     struct vm *vm;
     uint32_t from;
     uint32_t to;      /* the node that restarts the VM, or 0 if the VM stays down */
-    uint32_t down_ms; /* from the failure until QEMU runs, excluding the guest's boot */
-    bool measured;    /* the VM's start time was measured, not guessed */
+    uint32_t down_ms; /* from the first possible start until QEMU runs */
     char why[TEXT_SIZE];
 };
 
@@ -24,9 +23,10 @@ struct failover_listener {
     bool unattended; /* nobody approves a plan */
 };
 
-/* The nodes are fenced in `scratch`, and its VMs moved. earliest_start_ms is the time from the failure until
- * the first VM can start. Returns 0 or RC_NO_MEMORY. */
-int failover_predict(struct state *scratch, const struct world *w, node_set nodes, uint32_t earliest_start_ms,
+/* Returns the node whose failure would stop the VM, or 0 if the VM is not active. */
+uint32_t failover_node_of(const struct state *s, const struct vm *vm);
+/* The nodes are fenced in `scratch`, and its VMs moved. Returns 0 or RC_NO_MEMORY. */
+int failover_predict(struct state *scratch, const struct world *w, node_set nodes,
                      const struct failover_listener *listener);
 
 #endif

@@ -1,5 +1,7 @@
 #include "core/explain/incident.h"
 
+#include <sys/param.h>
+
 /* One combination of fates for the lifelines whose fate is unknown. */
 struct supposition {
     const struct incident_facts *facts;
@@ -251,12 +253,14 @@ struct group_outcome incident_forecast_group(const struct incident_facts *facts,
     const bool shares_witness =
         group->is_split && facts->witness_works && group->reaches_witness && group->others_reach_witness;
     const bool is_awaited = facts->policy == NO_QUORUM_KEEP && shares_witness && !group->loses_volume;
-    /* The BMCs are probably behind the failed link, so only a node without a timeout is taken to be fenced.
-     */
+    /* In a split, the BMCs are probably behind the failed link. Only a node without a timeout needs them. */
+    const bool needs_devices = group->is_split && facts->timeout_ms == INCIDENT_NEVER;
     const uint32_t fence_ms =
-        group->is_split && facts->timeout_ms == INCIDENT_NEVER ? facts->fence_ms : INCIDENT_NEVER;
+        group->reaches_fence_devices || needs_devices ? facts->fence_ms : INCIDENT_NEVER;
     struct incident_facts f = *facts; /* as if the group were a single node */
-    struct group_outcome o = {.needs_fence_devices = fence_ms != INCIDENT_NEVER};
+    struct group_outcome o = {.needs_fence_devices = needs_devices && fence_ms != INCIDENT_NEVER,
+                              .detection_ms = f.detection_ms,
+                              .fence_ms = MIN(fence_ms, f.timeout_ms)};
 
     f.present = facts->present + 1 - group->voters;
     f.lacks_vote = false;
@@ -264,13 +268,12 @@ struct group_outcome incident_forecast_group(const struct incident_facts *facts,
     o.keeps_quorum = others_continue(&f, fence_ms);
     o.own = host_is_lost(&f, fence_ms);
     o.others = o.keeps_quorum ? outcome(EFFECT_NONE, 0) : side_is_isolated(facts, shares_witness);
-    if (!group->is_split) {
-        return o;
-    }
-    if (o.own.after_ms == 0) {
+    if (group->is_split && o.own.after_ms == 0) {
         o.own = side_is_isolated(facts, shares_witness);
     } else if (is_awaited && group->is_left_running) {
         o.own = outcome(EFFECT_KEEPS_WITHOUT_QUORUM, 0);
+    } else if (o.own.start_ms != 0 && f.storage_needs_host) {
+        o.own = outcome(EFFECT_STORAGE_STOPS, 0);
     } else if (is_awaited) {
         o.own.after_ms += f.rejoin_grace_ms; /* K8 */
     }

@@ -1,4 +1,4 @@
-/* incident.h - forecasts what ordinary incidents would do to a node's VMs, for `clusterctl quorum`. */
+/* incident.h - judges whether and when a node is recovered after ordinary incidents (see forecast.h). */
 #ifndef CLUSTERD_CORE_INCIDENT_H
 #define CLUSTERD_CORE_INCIDENT_H
 
@@ -34,7 +34,7 @@ struct incident_facts {
     bool lacks_vote;                   /* `present` does not count this node */
     bool others_drained;               /* no other node would take VMs */
     bool storage_needs_host;           /* the storage stops without the node (N10) */
-    unsigned vms_restarting, vms_down; /* of the node, according to core_forecast_restarts() */
+    unsigned vms_restarting, vms_down; /* of the node, according to forecast_each_crash() */
     bool witness_works, witness_votes, has_qnetd;
     enum lifeline_fate fate[LIFELINES];
     bool has_spare_cable; /* the link is a bond, whose cables might lead to one switch */
@@ -56,8 +56,11 @@ struct incident_facts {
     bool lock_time_unknown;
 };
 
-/* Fills in all but the votes, the wiring, the VM counts, detection_ms, self_stop_ms and witness_ms. */
+/* Fills in all but the votes, the wiring, the VM counts, self_stop_ms, disk_ms and witness_ms. Replaces
+ * detection_ms only if a drill has measured it. */
 void incident_read_state(const struct state *s, const struct node *n, struct incident_facts *f);
+/* Whether a fence device or a watchdog would let the node's VMs restart after a crash. */
+bool incident_node_can_be_fenced(const struct state *s, const struct node *n);
 
 enum incident_effect {
     EFFECT_NONE,
@@ -96,25 +99,32 @@ struct incident_outcome {
     unsigned assumed, surviving;
 };
 
+static inline bool incident_stops_vms(const struct incident_outcome *o)
+{
+    return o->effect == EFFECT_STOP || o->effect == EFFECT_STOP_TIMED || o->effect == EFFECT_PAUSE ||
+           o->effect == EFFECT_RESET;
+}
+
 #define INCIDENT_OUTCOMES_MAX (1U << LIFELINES)
 
 /* Writes one outcome, or several if the facts do not decide between them. Returns their number. */
 unsigned incident_forecast(const struct incident_facts *facts, enum incident incident,
                            struct incident_outcome out[INCIDENT_OUTCOMES_MAX]);
 
-/* Several nodes that lose their power together with their fence devices, or that a split isolates. */
+/* Nodes that fail together, or that a split isolates. */
 struct group_facts {
     unsigned voters; /* of those that are present */
     bool is_split;
-    bool others_reach_witness;
+    bool others_reach_witness, reaches_fence_devices;
     /* Only for a split. */
     bool reaches_witness, loses_volume;
-    bool is_left_running; /* K11 */
+    bool is_left_running; /* K8, K11 */
 };
 
 struct group_outcome {
     bool keeps_quorum; /* the other nodes do */
     bool needs_fence_devices;
+    uint32_t detection_ms, fence_ms; /* fence_ms: by the fastest method that works, or INCIDENT_NEVER */
     struct incident_outcome own, others;
 };
 

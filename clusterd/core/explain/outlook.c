@@ -1,11 +1,8 @@
 #include "core/explain/outlook.h"
 
-#include "core/fence/health.h"
-#include "core/fence/verify.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 
-#define GUESS_FENCE_MS 5000
 #define GUESS_START_MS 2000
 
 /* ---- where a VM would go ---- */
@@ -78,41 +75,6 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
 }
 
 /* ---- if a node were lost ---- */
-
-/* Fencing still tries these levels first. */
-static uint32_t failing_levels_before_working_one(const struct state *s, uint32_t node)
-{
-    const struct fence_device *f;
-    uint32_t count = 0, last_level = 0;
-
-    for (uint32_t i = 0; (f = fence_device_after(s, node, i)) != NULL; i++) {
-        if (fence_level_works(s, node, f->level)) {
-            break;
-        }
-        count += f->level != last_level && fence_find_unverified_in_level(s, node, f->level) == NULL;
-        last_level = f->level;
-    }
-    return count;
-}
-
-uint32_t outlook_estimate_power_off_ms(const struct state *s, const struct node *n)
-{
-    uint32_t ms = n->pace.fence_ms; /* of its last loss, which may have been a drill */
-
-    for (uint32_t id = 1; id <= NODES_MAX && ms == 0;
-         id++) { /* else use another node's time: BMCs tend to be alike */
-        ms = s->node[id].id != 0 ? s->node[id].pace.fence_ms : 0;
-    }
-    return ms != 0 ? ms : GUESS_FENCE_MS;
-}
-
-uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n)
-{
-    if (!fence_node_has_working_power_level(s, n->id)) {
-        return n->armed_ms != 0 ? core_takeover_ms(s, n) : FENCE_NEVER;
-    }
-    return failing_levels_before_working_one(s, n->id) * DEAD_DEVICE_MS + outlook_estimate_power_off_ms(s, n);
-}
 
 uint32_t outlook_estimate_start_ms(const struct node *lost, const struct vm *vm)
 {

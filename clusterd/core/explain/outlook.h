@@ -1,4 +1,4 @@
-/* outlook.h - predicts placement decisions for `explain vm --where`, and the times of a failover. */
+/* outlook.h - predicts placement decisions for `explain vm --where`, and the time of a restart. */
 #ifndef CLUSTERD_CORE_OUTLOOK_H
 #define CLUSTERD_CORE_OUTLOOK_H
 
@@ -24,14 +24,6 @@ struct node_rank {
 unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const struct vm *vm,
                             struct node_rank out[NODES_MAX]);
 
-#define FENCE_NEVER UINT32_MAX
-/* The fence agents' default power_timeout, and the pause before the next attempt. */
-#define DEAD_DEVICE_MS 21000
-/* Returns how long a working fence device takes to power the node off. */
-uint32_t outlook_estimate_power_off_ms(const struct state *s, const struct node *n);
-/* Returns the time from detecting the node's loss until its VMs are allowed to start elsewhere, or
- * FENCE_NEVER if an operator would have to confirm that the node is off. */
-uint32_t outlook_estimate_fence_ms(const struct state *s, const struct node *n);
 /* Returns how long a VM of the lost node takes to start elsewhere. `vm` may be NULL. */
 uint32_t outlook_estimate_start_ms(const struct node *lost, const struct vm *vm);
 

@@ -73,6 +73,21 @@ static bool fencing_would_only_stop_vms(struct decide *d, const struct node *n)
     return stops_some;
 }
 
+bool isolation_fencing_would_only_stop_vms(const struct state *s, const struct world *w, node_set isolated,
+                                           uint32_t node)
+{
+    struct world without = *w;
+    struct decide d;
+    bool only_stops;
+
+    without.present &= ~isolated;
+    without.ring &= ~isolated;
+    decide_init(&d, s, &without, NULL);
+    only_stops = fencing_would_only_stop_vms(&d, &s->node[node]);
+    decide_fini(&d);
+    return only_stops;
+}
+
 static void emit_node_isolated(struct decide *d, const struct node *n, const char *reason)
 {
     struct event *e = decide_emit(d, EV_NODE_ISOLATED,

@@ -25,6 +25,9 @@ void isolation_begin_after_takeover(struct decide *d, const struct node *n);
 /* Whether the node is isolated, and the cluster may ask its fence devices whether it is off. */
 bool isolation_allows_power_query(const struct state *s, const struct node *n);
 int apply_node_isolated(struct apply *a);
+/* For forecasts: whether the wait for `node` would have no end, because none of its VMs could restart. */
+bool isolation_fencing_would_only_stop_vms(const struct state *s, const struct world *w, node_set isolated,
+                                           uint32_t node);
 
 /* K11: what fencing isolated nodes together would do to their VMs, without displacing any other. */
 struct split_forecast {

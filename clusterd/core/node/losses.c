@@ -27,8 +27,7 @@ void losses_record_node_loss(struct apply *a, struct node *n)
 /* ---- simultaneous loss of half the nodes ---- */
 
 /* Whether at least half of the nodes were lost at about the same time as n. *lost_count receives their
- * number, including n, and *up_before_count the number of nodes that were up before. A single node never
- * counts as half, because quorum decides immediately in a two-node cluster. */
+ * number, including n, and *up_before_count the number of nodes that were up before. */
 static bool half_of_nodes_lost(const struct state *s, const struct node *n, unsigned *lost_count,
                                unsigned *up_before_count)
 {
@@ -42,7 +41,7 @@ static bool half_of_nodes_lost(const struct state *s, const struct node *n, unsi
         *lost_count += with;
         *up_before_count += with || there;
     }
-    return n->lost_ms[0] != 0 && *lost_count >= 2 && 2 * *lost_count >= *up_before_count;
+    return n->lost_ms[0] != 0 && losses_suggest_outage(*lost_count, *up_before_count);
 }
 
 int apply_outage_grace_start(struct apply *a)

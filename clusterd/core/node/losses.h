@@ -7,6 +7,13 @@
 
 /* Records that the node was lost at the time of this entry. */
 void losses_record_node_loss(struct apply *a, struct node *n);
+/* Whether so many simultaneous losses get outage_grace_ms. A single node never counts as half, because quorum
+ * decides immediately in a two-node cluster. */
+static inline bool losses_suggest_outage(unsigned lost, unsigned up_before)
+{
+    return lost >= 2 && 2 * lost >= up_before;
+}
+
 /* Whether to delay fencing, because the node was lost together with half of the cluster and might rejoin. */
 bool losses_delay_fencing(struct decide *d, const struct node *n);
 /* Queries the node's fence devices, once after the entry `since`. A node that is powered off needs no grace
