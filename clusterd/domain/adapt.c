@@ -267,6 +267,24 @@ void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *change_log
     xmlFree(text);
 }
 
+void adapt_drop_page_reporting_of_pinned_memory(struct domain *d, struct buf *change_log)
+{
+    const xmlNode *root = xmlDocGetRootElement(d->tree);
+    const xmlNode *backing = xml_child(root, "memoryBacking", true),
+                  *devices = xml_child(root, "devices", true);
+    xmlNode *balloon = backing != NULL && devices != NULL ? xml_child(devices, "memballoon", true) : NULL;
+    xmlChar *reporting = balloon != NULL ? xmlGetProp(balloon, X("freePageReporting")) : NULL;
+
+    if (xmlStrEqual(reporting, X("on")) &&
+        (xml_child(backing, "hugepages", true) != NULL || xml_child(backing, "locked", true) != NULL)) {
+        (void)xmlUnsetProp(balloon, X("freePageReporting"));
+        adapt_report_change(change_log,
+                            "removed freePageReporting, because huge pages and locked memory must "
+                            "stay with the VM");
+    }
+    xmlFree(reporting);
+}
+
 static bool mac_is_in_use(const char *mac, const struct domain *d, const char *const *other_xmls,
                           unsigned other_count)
 {

@@ -93,6 +93,9 @@ bool adapt_import_disk_is_shared(const struct domain *d, const char *target_dev)
 void adapt_make_local_media_optional(struct domain *d, const char *volume_dir, struct buf *change_log);
 /* Changes on_reboot from 'destroy', which only an installation needs, to 'restart'. */
 void adapt_set_reboot_action_to_restart(struct domain *d, struct buf *change_log);
+/* Removes freePageReporting if the VM has huge pages, which the host would take back, or locked memory, which
+ * QEMU cannot release. `vm create` sets the attribute, so it is not the owner's choice. */
+void adapt_drop_page_reporting_of_pinned_memory(struct domain *d, struct buf *change_log);
 /* Assigns a MAC address to each network interface that has none, avoiding the addresses in `other_xmls`, the
  * domain XMLs of the other VMs. *random_start is a random number from which the first candidate address is
  * made. If `random_start` is NULL, only reports that addresses will be assigned. */

@@ -390,6 +390,9 @@ static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct
     if (!in->first) {
         adapt_make_local_media_optional(d, in->volume_dir, &vm->adapted);
     }
+    if (!in->as_level_6) {
+        adapt_drop_page_reporting_of_pinned_memory(d, &vm->adapted);
+    }
     /* Not for the definition of an installer's first boot, which must stop when the guest reboots. */
     if (!in->first) {
         adapt_set_reboot_action_to_restart(d, &vm->adapted);
