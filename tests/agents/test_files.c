@@ -21,6 +21,7 @@
 #include "common/mount_table.h"
 #include "common/rc.h"
 #include "tests/agents/folder.h"
+#include "../unit/shell_command.h"
 
 #define UUID "0f0e0d0c-0b0a-0908-0706-050403020100"
 
@@ -398,7 +399,7 @@ static void the_luns_under_a_file_system_are_listed(void **unused)
 
     (void)unused;
     (void)snprintf(command, sizeof command, make, dir);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
     (void)snprintf(sys, sizeof sys, "%s/sys", dir);
     assert_true(luns_list_under_device(sys, makedev(8, 1), luns, sizeof luns));
     assert_string_equal(luns, "600b");

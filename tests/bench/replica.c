@@ -24,6 +24,7 @@
 #include "common/rc.h"
 #include "replica/send/cycle_impl.h"
 #include "tests/replica/machine.h"
+#include "../unit/shell_command.h"
 
 #define VMS_MAX 200
 #define CHANGED "10M"
@@ -174,7 +175,7 @@ static void make_noise(const char *path, const char *size)
     char command[300];
 
     (void)snprintf(command, sizeof command, "head -c %s /dev/urandom >%s", size, path);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
 }
 
 static void run_cycles(size_t vms, size_t rounds)

@@ -12,6 +12,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 #include "vm/reservations.h"
+#include "../unit/shell_command.h"
 
 #define LUN(device, inside)                                                                                  \
     "<domain><name>db1</name><devices><disk type='block' device='lun'><source dev='" device "'>" inside      \
@@ -25,7 +26,7 @@ static void shell(const char *script)
     char command[2048];
 
     (void)snprintf(command, sizeof command, "set -e; cd %s; %s", root, script);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
 }
 
 static int remove_root(void **unused)

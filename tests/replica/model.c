@@ -12,6 +12,7 @@
 #include "agents/replica/delta/disk.h"
 #include "common/rc.h"
 #include "model.h"
+#include "../unit/shell_command.h"
 
 #define UUID "0b1c2d3e-0001-4a5b-8c6d-7e8f90a1b2c3"
 #define XML                                                                                                  \
@@ -51,7 +52,7 @@ void model_end(struct model *m)
     }
     (void)snprintf(command, sizeof command, "rm -r %.*s", (int)(strstr(m->folder, "/paris/") - m->folder),
                    m->folder);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
 }
 
 static struct model_disk *find(const struct model_state *s, const char *name)

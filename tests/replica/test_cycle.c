@@ -23,6 +23,7 @@
 #include "common/clock.h"
 #include "replica/send/cycle_impl.h"
 #include "tests/replica/machine.h"
+#include "../unit/shell_command.h"
 
 #define MIB       (1u << 20)
 #define DISK_SIZE (8u * MIB)
@@ -256,7 +257,7 @@ static void check_equal(void)
         (void)snprintf(path, sizeof path, "%s/is.raw", vm.folder);
         (void)snprintf(command, sizeof command, "qemu-img convert -f %s -O raw %s/%s.%s %s", vm.format[i],
                        vm.folder, vm.disk[i], vm.format[i], path);
-        assert_int_equal(system(command), 0);
+        assert_int_equal(run_shell_command(command), 0);
         fd = open(path, O_RDONLY | O_CLOEXEC);
         assert_int_equal(read(fd, is, DISK_SIZE), DISK_SIZE);
         (void)close(fd);
@@ -376,7 +377,7 @@ static void test_unsent_changes_are_sent_later_even_if_their_delta_file_is_lost(
         assert_int_equal(cycle(&e), RC_UNREACHABLE);
         if (lost) {
             (void)snprintf(command, sizeof command, "rm -r %s/.clusterd", vm.folder);
-            assert_int_equal(system(command), 0);
+            assert_int_equal(run_shell_command(command), 0);
         }
         guest_writes();
         site->cut = -1;

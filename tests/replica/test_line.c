@@ -21,6 +21,7 @@
 #include "replica/receive.h"
 #include "replica/send/send.h"
 #include "replica/failover/switchover.h"
+#include "../unit/shell_command.h"
 
 #define SECRET "0123456789abcdef0123456789abcdef"
 #define UUID   "0f2a6a52-0c5c-4a0b-9d63-5a2b6a1c7e11"
@@ -93,7 +94,7 @@ static int end(void **state)
     (void)state;
     (void)snprintf(command, sizeof command,
                    "rm -rf " VOLUME "/replicas/%s; rmdir " VOLUME "/replicas 2>/dev/null || true", site.name);
-    return system(command);
+    return run_shell_command(command);
 }
 
 static struct json_object *show_vm(void)

@@ -18,6 +18,7 @@
 #include "replica/protocol/message.h"
 #include "replica/protocol/notes.h"
 #include "replica/failover/boot_test.h"
+#include "../unit/shell_command.h"
 
 #define MIB   (1ull << 20)
 #define ENTRY "web1-0f2a6a52-0c5c-4a0b-9d63-5a2b6a1c7e11"
@@ -83,7 +84,7 @@ static void make_file_of_tpm(void)
     char command[500];
 
     (void)snprintf(command, sizeof command, "mkdir -p %s && touch %s/tpm2-00.permall", tpm, tpm);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
 }
 
 static int change(const char *command, struct json_object *args)
@@ -159,7 +160,7 @@ static void make_folder(const char *folder)
     char command[4300];
 
     (void)snprintf(command, sizeof command, "mkdir -p %s", folder);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
 }
 
 /* A replica with one point. */
@@ -196,7 +197,7 @@ static int end(void **state)
     model_end(&m);
     (void)snprintf(command, sizeof command, "rm -rf %s", volume);
     (void)snprintf(volume, sizeof volume, "%s", VOLUME);
-    return system(command);
+    return run_shell_command(command);
 }
 
 static void nothing_is_left(void)

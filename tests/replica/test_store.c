@@ -15,6 +15,7 @@
 
 #include "common/rc.h"
 #include "model.h"
+#include "../unit/shell_command.h"
 
 #define MIB (1ull << 20)
 
@@ -339,7 +340,7 @@ static void a_replica_can_move_to_another_volume(void **unused)
     model_check(&m, &s, 3);
     refused(store_move_to_volume(&s, volume, home, &e), RC_REFUSED, "is already on the target volume");
     (void)snprintf(remove, sizeof remove, "rm -r %s/replicas", volume);
-    assert_int_equal(system(remove), 0); /* NOLINT(cert-env33-c): a fixed command of the test */
+    assert_int_equal(run_shell_command(remove), 0);
 }
 
 static void a_replica_that_is_open_for_writing_admits_a_reader_but_no_second_writer(void **unused)
@@ -602,7 +603,7 @@ static void a_seed_image_with_a_backing_file_is_refused(void **unused)
     (void)snprintf(file, sizeof file, "%s.img", m.folder);
     (void)snprintf(command, sizeof command, "qemu-img create -q -f qcow2 -u -b /etc/hostname -F raw %s 1M",
                    file);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
     refused(store_seed_disk_from_file(&s, "vda", file, &e), RC_REFUSED, "depends on a backing file");
 }
 

@@ -17,6 +17,7 @@
 #include "common/rc.h"
 #include "fake_storage.h"
 #include "model.h"
+#include "../unit/shell_command.h"
 
 #define MIB (1ull << 20)
 
@@ -166,7 +167,7 @@ static void copy(const char *from, const char *to)
     char command[900];
 
     (void)snprintf(command, sizeof command, "rm -rf %s && cp -a %s %s", to, from, to);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
 }
 
 /* False: it has come to its end. */

@@ -1,5 +1,6 @@
 include tests/unit/journal.inc
 include tests/unit/adapters.inc
+EXTRA_DIST += tests/unit/shell_command.h
 check_PROGRAMS += tests/unit/test_common
 tests_unit_test_common_SOURCES = tests/unit/test_common.c cli/request/timestamp.c
 tests_unit_test_common_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli

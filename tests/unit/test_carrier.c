@@ -17,6 +17,7 @@
 #include "adapters/net/neighbors.h"
 #include "common/carrier.h"
 #include "common/route.h"
+#include "shell_command.h"
 
 static char root[] = "/tmp/test-carrier-XXXXXX";
 
@@ -25,7 +26,7 @@ static void shell(const char *script)
     char command[2048];
 
     (void)snprintf(command, sizeof command, "set -e; cd %s; %s", root, script);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(run_shell_command(command), 0);
 }
 
 static int remove_root(void **unused)
