@@ -6,6 +6,7 @@ int vm_subset_fetch(struct cli *c, const char *subset, struct json_object **resu
 {
     int rc = client_call(c, "vm list", client_args("only", subset, NULL), result, err);
 
+    /* The daemon of 1.2 does not know the argument, and denies unknown ones to all but admins. */
     if (rc != RC_USAGE && rc != RC_DENIED) {
         return rc;
     }

@@ -360,7 +360,7 @@ bool decide_stuck(const struct decide *d, const struct vm *vm)
 {
     /* A drain or a failback asks anew what could become of each. */
     return !d->all && d->s->node_ops == 0 && vm->stuck == d->s->room &&
-           (vm->queued == 0 ? !d->anew : start_lacks_slot(d, vm));
+           (vm->queued == 0 ? !d->replans : start_lacks_slot(d, vm));
 }
 
 /* Looks at one VM, and remembers when nothing can be done before there is room or a start is free. */
@@ -466,8 +466,8 @@ static bool look_at_vms(struct decide *d, struct vm *const *vm, unsigned n)
     unsigned seen = START_RANKS; /* starts of this rank and above have been looked at */
     struct place where;
 
-    for (unsigned i = 0; i < n && !d->anew; i++) {
-        d->anew = vm[i]->planned || (!decide_stuck(d, vm[i]) && decide_needs_place(d, vm[i], &where));
+    for (unsigned i = 0; i < n && !d->replans; i++) {
+        d->replans = vm[i]->planned || (!decide_stuck(d, vm[i]) && decide_needs_place(d, vm[i], &where));
     }
     if (place_plan(d, vm, n) || decide_definition_fallbacks(d)) {
         return false;

@@ -87,22 +87,22 @@ struct decide {
     bool all;                        /* looks at all, not only at what has changed */
     struct start_queue *start_queue; /* the state's, or NULL if the round does not use it */
     bool nodes_wait;                 /* an event about a VM can make a node's or volume's next step due */
-    bool anew;                       /* places are given anew: also to those for whom there was none */
-    bool noting;                     /* decide_note() is wanted though it does not only explain */
-    const struct op *assumed;        /* a drain that decide_node_op() reports although it has not begun */
-    node_set open;                   /* nodes that can take VMs: active, ready */
-    node_set live_closed;            /* nodes that no VM moves live from, or to */
-    node_set to_update;              /* nodes that a rolling update will drain */
-    node_set no_uplink;              /* nodes where a network of VMs has no uplink */
-    bool mtus_differ;                /* between the nodes (guest/mtu.h) */
-    bool may_degrade;                /* a search for room has found no other way to restart a VM */
-    node_set failing_start_test;     /* nodes that cannot start some profile (node/start_test.h) */
-    node_set fencing;                /* lost nodes that will soon be fenced, or reset by their watchdog */
-    uint32_t releasing;              /* C8: starts wait for the release of this node's locks; 0: none */
-    bool has_keys;                   /* some fence device uses reservation keys (D7) */
-    node_set unsteady;               /* of them, those that do only where no other can */
-    struct usage used, total;        /* what is spoken for, what there is */
-    uint32_t starts[NODES_MAX + 1];  /* starts in flight */
+    bool replans;                /* VMs are placed in this round, including those that found no node before */
+    bool noting;                 /* decide_note() is wanted though it does not only explain */
+    const struct op *assumed;    /* a drain that decide_node_op() reports although it has not begun */
+    node_set open;               /* nodes that can take VMs: active, ready */
+    node_set live_closed;        /* nodes that no VM moves live from, or to */
+    node_set to_update;          /* nodes that a rolling update will drain */
+    node_set no_uplink;          /* nodes where a network of VMs has no uplink */
+    bool mtus_differ;            /* between the nodes (guest/mtu.h) */
+    bool may_degrade;            /* a search for room has found no other way to restart a VM */
+    node_set failing_start_test; /* nodes that cannot start some profile (node/start_test.h) */
+    node_set fencing;            /* lost nodes that will soon be fenced, or reset by their watchdog */
+    uint32_t releasing;          /* C8: starts wait for the release of this node's locks; 0: none */
+    bool has_keys;               /* some fence device uses reservation keys (D7) */
+    node_set unsteady;           /* of them, those that do only where no other can */
+    struct usage used, total;    /* the allocated and the available resources */
+    uint32_t starts[NODES_MAX + 1]; /* starts in flight */
     node_set alone; /* one that is started alone is, or is the next one (decide_may_start()) */
     uint32_t leaving[NODES_MAX + 1], arriving[NODES_MAX + 1]; /* migrations in flight, from and to */
     char note[TEXT_SIZE]; /* why the object at hand waits; empty when it does not */
