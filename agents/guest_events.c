@@ -15,6 +15,7 @@
 #include "base/virt.h"
 #include "common/guest_failure.h"
 #include "common/rc.h"
+#include "common/libvirt_status.h"
 #include "vm/cause.h"
 
 #define CONNECT_MS  1000
@@ -65,8 +66,9 @@ static void handle_watchdog_pause(virDomainPtr dom, const char *uuid)
 {
     CLEANUP(buf_fini) struct buf file = BUF_INIT;
     const char *status = virt_read_status_file(virDomainGetName(dom), &file);
-    bool dumps = strstr(status, " action='dump'") != NULL && strstr(status, " async='migration ") == NULL &&
-                 strstr(status, " async='save'") == NULL;
+    bool dumps = strstr(status, " action='dump'") != NULL &&
+                 !libvirt_status_has_job(status, "migration in") &&
+                 !libvirt_status_has_job(status, "migration out") && !libvirt_status_has_job(status, "save");
 
     if (dumps) {
         (void)g_hash_table_add(dumping, g_strdup(uuid));

@@ -12,6 +12,7 @@
 #include "base/ocf.h"
 #include "base/pause.h"
 #include "common/rc.h"
+#include "common/libvirt_status.h"
 
 #define STATUS_FILE_MAX (16 << 20)
 
@@ -155,7 +156,7 @@ static bool is_failed_guest_being_dumped(virDomainPtr dom, int state, int reason
 
     return (state == VIR_DOMAIN_CRASHED ||
             (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_WATCHDOG)) &&
-           strstr(virt_read_status_file(virDomainGetName(dom), &status), " async='dump'") != NULL;
+           libvirt_status_has_job(virt_read_status_file(virDomainGetName(dom), &status), "dump");
 }
 
 enum virt_state virt_state_of(virDomainPtr dom, int state, int reason)

@@ -10,6 +10,7 @@
 #include "common/hash.h"
 #include "common/json_access.h"
 #include "common/rc.h"
+#include "common/libvirt_status.h"
 #include "domain/blockers.h"
 #include "domain/needs.h"
 #include "domain/xml_read.h"
@@ -69,7 +70,7 @@ static bool has_custom_monitor_taint(void)
 {
     CLEANUP(buf_fini) struct buf status = BUF_INIT;
 
-    return strstr(virt_read_status_file(vm.name, &status), "<taint flag='custom-monitor'/>") != NULL;
+    return libvirt_status_has_custom_monitor(virt_read_status_file(vm.name, &status));
 }
 
 /* A cached answer is valid for one QEMU process with one set of devices. A cached blocker also expires

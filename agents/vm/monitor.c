@@ -1,6 +1,7 @@
 /* The actions that report which VMs run on this host: monitor and inventory. */
 #include <dirent.h>
 #include <limits.h>
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "base/files.h"
 #include "common/clock.h"
 #include "common/libvirt_status.h"
+#include "common/file_io.h"
 #include "vm/action.h"
 #include "vm/cause.h"
 #include "vm/failed_guest.h"
@@ -187,16 +189,11 @@ static int ask_all(void)
     return rc;
 }
 
-/* Changes when the file or the directory's entries do; 0: it does not exist. */
 static uint64_t revision_of_file(const char *dir, const char *name, const char *ext)
 {
-    char path[PATH_MAX];
-    struct stat st;
+    g_autofree char *path = g_strconcat(dir, "/", name, ext, NULL);
 
-    if (snprintf(path, sizeof path, "%s/%s%s", dir, name, ext) >= PATH_MAX || stat(path, &st) < 0) {
-        return 0;
-    }
-    return (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec + st.st_ino + 1;
+    return file_revision(path);
 }
 
 static uint64_t revision_of_definition(const char *name)
@@ -210,7 +207,7 @@ static uint64_t revision_of_definition(const char *name)
     }
     /* A command that libvirt only passes on to QEMU can plug a device. It leaves no trace in the file but its
      * modification time. A migration, which excludes such commands, rewrites the file in each phase. */
-    if (strstr(status, "'custom-monitor'") != NULL && strstr(status, " async='migration out'") == NULL) {
+    if (libvirt_status_has_custom_monitor(status) && !libvirt_status_has_job(status, "migration out")) {
         rev += revision_of_file(ocf_get("libvirt_run_dir"), name, ".xml");
     }
     return rev;

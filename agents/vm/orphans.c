@@ -7,6 +7,7 @@
 
 #include "common/buf.h"
 #include "common/rc.h"
+#include "common/libvirt_status.h"
 #include "base/bounded.h"
 #include "base/files.h"
 #include "base/ocf.h"
@@ -24,7 +25,7 @@ bool orphan_migration_exists(const char *uuid, const char *name)
         return false;
     }
     /* A query for the job would block if QEMU hangs. */
-    return strstr(virt_read_status_file(name, &status), "async='migration out'") != NULL;
+    return libvirt_status_has_job(virt_read_status_file(name, &status), "migration out");
 }
 
 static int abort_job(void)

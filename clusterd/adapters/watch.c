@@ -61,7 +61,7 @@ static struct status *read_status_file(const struct watch *w, const char *name)
                          .definition = libvirt_status_hash_definition(text),
                          .disks = libvirt_status_hash_disks(text),
                          .runs = libvirt_status_says_running(text),
-                         .arrives = strstr(text, " async='migration in'") != NULL};
+                         .arrives = libvirt_status_has_job(text, "migration in")};
     return s;
 }
 

@@ -1,9 +1,10 @@
-/* file_io.h - reading with a limit, and writing completely. Otherwise, use GLib's functions for files. */
+/* file_io.h - reading with a limit, writing completely, and noticing changes. Otherwise, use GLib. */
 #ifndef CLUSTERD_COMMON_FILE_IO_H
 #define CLUSTERD_COMMON_FILE_IO_H
 
 #include <errno.h>
 #include <stddef.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/buf.h"
@@ -44,6 +45,17 @@ static inline bool file_write_all(int fd, const void *data, size_t len)
         done += n > 0 ? (size_t)n : 0;
     }
     return true;
+}
+
+/* Changes when the file or the directory's entries do; 0: it does not exist. */
+static inline uint64_t file_revision(const char *path)
+{
+    struct stat st;
+
+    if (stat(path, &st) != 0) {
+        return 0;
+    }
+    return (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec + st.st_ino + 1;
 }
 
 #endif

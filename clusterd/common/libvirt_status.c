@@ -1,5 +1,6 @@
 #include "common/libvirt_status.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "common/hash.h"
@@ -7,6 +8,19 @@
 bool libvirt_status_says_running(const char *status)
 {
     return strstr(status, "<domstatus state='running'") != NULL;
+}
+
+bool libvirt_status_has_job(const char *status, const char *job)
+{
+    char attribute[64];
+
+    (void)snprintf(attribute, sizeof attribute, " async='%s'", job);
+    return strstr(status, attribute) != NULL;
+}
+
+bool libvirt_status_has_custom_monitor(const char *status)
+{
+    return strstr(status, "<taint flag='custom-monitor'/>") != NULL;
 }
 
 uint64_t libvirt_status_hash_definition(const char *status)

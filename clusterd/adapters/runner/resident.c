@@ -10,6 +10,7 @@
 
 #include "adapters/runner/program.h"
 #include "common/resident_protocol.h"
+#include "common/file_io.h"
 
 #define SPARE_TIMEOUT_MS 10000
 /* Each update of a library rewrites this file. */
@@ -36,19 +37,9 @@ struct resident {
     char failure[TEXT_SIZE]; /* what the timeout reports */
 };
 
-static uint64_t file_version(const char *path)
-{
-    struct stat st;
-
-    if (stat(path, &st) != 0) {
-        return 0;
-    }
-    return st.st_ino + (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec;
-}
-
 static uint64_t installed_version(const struct resident *r)
 {
-    return 31 * file_version(r->path) + file_version(LIBRARY_CACHE);
+    return 31 * file_revision(r->path) + file_revision(LIBRARY_CACHE);
 }
 
 static void discard_spare(struct resident *r)
