@@ -8,16 +8,16 @@ import {remark} from "./parts.js";
 
 const POLL_MS = 30000; /* a forecast also depends on the wiring and on the storage, which are not in the journal */
 
-/** @param {Forecast} f */
-const scope = (f) => [!f.all_nodes && !f.zone && f.nodes.join(", "), f.condition && `if ${f.condition}`]
+/** @param {Forecast|ZoneForecast} f */
+const scope = (f) => ["all_nodes" in f && !f.all_nodes && f.nodes.join(", "), f.condition && `if ${f.condition}`]
     .filter(Boolean).join(", ");
 
-export const forecasts = () => listing(/** @type {Listing<Forecast>} */ ({
+export const forecasts = () => listing(/** @type {Listing<Forecast|ZoneForecast>} */ ({
     title: "What would happen if", pollMs: POLL_MS, empty: "There is no forecast now.",
     async load() {
         const {zone_forecasts: zones, forecasts: others} = await call("quorum");
 
-        return [...zones || [], ...others || []];
+        return [...zones, ...others];
     },
     key: (f) => `${f.title} ${scope(f)}`,
     columns: {

@@ -34,7 +34,7 @@ const FIGURES = [
  * Runs `clusterctl load` now and periodically. A failure gives an empty document, because the page reports a
  * lost daemon elsewhere.
  * @param {string[]} words
- * @param {(document: any) => void} show
+ * @param {(document: Partial<CurrentLoad & LoadHistory>) => void} show
  * @returns {() => void} stops the polling
  */
 export function watchLoad(words, show) {

@@ -129,15 +129,15 @@ export function stateOf(object) {
         lastKnown(object) && element("span", {class: "last-known"}, lastKnown(object)));
 }
 
-/** @type {Record<string, string>} */
+/** @type {Record<NonNullable<Vm["unknown_reason"]>, string>} */
 const UNKNOWN_REASONS = {
     "no-quorum": "its node is unreachable", "node-lost": "its node is lost, and not fenced yet",
     storage: "it hangs without its disks", frozen: "its QEMU does not respond",
     "not-reported": "its node does not report it",
 };
 
-/** @param {Vm} vm */
-export const whyUnknown = (vm) => UNKNOWN_REASONS[vm.unknown_reason || ""] || "";
+/** @param {Vm} vm has a reason only while its state is unknown */
+export const whyUnknown = ({unknown_reason: reason}) => (reason ? UNKNOWN_REASONS[reason] : "");
 
 /**
  * Formats a size as clusterctl does (size_text() in clusterd/common/units.c).

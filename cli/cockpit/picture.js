@@ -268,7 +268,7 @@ export function picture(chosen = () => true) {
     const part = {
         element: list,
         close: watchLoad([], ({node_loads: measured = []}) => {
-            loads = new Map(measured.map((/** @type {Load & {name: string}} */ load) => [load.name, load]));
+            loads = new Map(measured.map((load) => [load.name, load]));
             part.update(everything());
         }),
         /** @param {Change} change */

@@ -27,6 +27,9 @@ export function worstSeverity() {
  * @param {Problem} p
  */
 function said({text, about}) {
+    if (about === null) {
+        return [capitalized(text)];
+    }
     const kind = live.nodes.has(about) ? "node" : live.vms.has(about) ? "vm" : null;
     const [before, ...after] = (text.startsWith(about) ? text : capitalized(text)).split(`'${about}'`);
 

@@ -56,7 +56,7 @@ function row(op) {
         op.error && element("p", {}, op.error));
 }
 
-/** @param {Ended} operation whose blocked VMs and hints are listed */
+/** @param {Operation} operation whose blocked VMs and hints are listed */
 function remarks({blocked = [], remedies = []}) {
     return [
         ...blocked.map((b) => element("p", {}, `VM '${b.vm}' was not moved: ${b.why}`)),
@@ -72,7 +72,7 @@ function remarks({blocked = [], remedies = []}) {
  * @returns {() => void} stops the display; the operations continue
  */
 export function follow(root, begun, ended) {
-    /** @type {Map<string, Ended|null>} finished operations by ID; null if the result is no longer known */
+    /** @type {Map<string, Operation|null>} finished operations by ID; null if the result is no longer known */
     const ends = new Map();
     /** @type {Map<string|null, Map<string, Operation>>} the parts of each operation; the status omits finished ones */
     const parts = new Map(begun.map((op) => [op.id, new Map()]));
@@ -105,7 +105,6 @@ export function follow(root, begun, ended) {
     /** @param {string[]} ids finished operations, queried in one call because there may be thousands */
     async function ask(ids) {
         try {
-            /** @type {Outcome} */
             const {operation, operations = operation ? [operation] : [], error, errors = error ? [error] : []} =
                 await call("ops", "wait", ...ids);
 
@@ -136,7 +135,6 @@ export function follow(root, begun, ended) {
 
     const stopWatching = watch(look);
     const results = keepCurrent(async () => {
-        /** @type {{operations: Operation[]}} */
         const {operations} = await call("ops", "list", "--all").catch(() => ({operations: []}));
 
         remember(operations.filter((op) => op.ended));

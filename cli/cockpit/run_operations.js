@@ -21,8 +21,7 @@ async function send(runs, agreed) {
 
     for (const words of runs) {
         try {
-            /** @type {Begun} */
-            const begun = await call("--no-wait", ...(agreed ? ["--yes"] : []), ...words);
+            const begun = /** @type {Outcome} */ (await call("--no-wait", ...(agreed ? ["--yes"] : []), ...words));
 
             all.operations.push(...(begun.operations || (begun.operation ? [begun.operation] : [])));
             all.errors.push(...(begun.errors || (begun.error ? [begun.error] : [])));

@@ -14,8 +14,7 @@ const KINDS = {vm: "VM", node: "node", volume: "volume"};
 let addresses = new Map();
 
 async function loadAddresses() {
-    /** @type {{vms?: (Vm & VmUsage)[]}} */
-    const {vms = []} = await call("vm", "list").catch(() => ({}));
+    const {vms} = await call("vm", "list").catch(() => ({vms: []}));
 
     addresses = new Map(vms.map((vm) => [vm.name, vm.addresses || []]));
 }

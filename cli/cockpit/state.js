@@ -93,9 +93,8 @@ const same = (a, b) => JSON.stringify(a) === JSON.stringify(b);
 
 /**
  * Applies a list's change to the live state.
- * @template T
  * @param {"nodes"|"vms"|"volumes"|"operations"} kind
- * @param {ListChange<T>} change
+ * @param {NodeChanges|VmChanges|VolumeChanges|OperationChanges} change
  */
 function merge(kind, change) {
     const list = /** @type {Map<string, any>} */ (live[kind]);
@@ -152,20 +151,20 @@ function replaceRest({cluster, problems}) {
 
 const lists = /** @type {const} */ (["nodes", "vms", "volumes", "operations"]);
 
-/** @param {any} line a StatusLine */
+/** @param {StatusLine} line */
 function take(line) {
-    if (line.error) {
+    if ("error" in line) {
         heard(new Refusal(line.error));
         return;
     }
     for (const kind of lists) {
-        if (line.status) {
+        if ("status" in line) {
             replace(kind, line.status[kind]);
-        } else if (line.changes[kind]) {
-            merge(kind, line.changes[kind]);
+        } else {
+            merge(kind, line.changes[kind] || {set: [], gone: []});
         }
     }
-    replaceRest(line.status || line.changes);
+    replaceRest("status" in line ? line.status : line.changes);
     heard(null);
 }
 
@@ -180,8 +179,8 @@ export function connect() {
 
     clearTimeout(timer);
     source?.stop();
-    source = follow(["status", "--changes"], (line) => {
-        last = line.error ? new Refusal(line.error) : null;
+    source = follow(["status", "--changes"], (/** @type {StatusLine} */ line) => {
+        last = "error" in line ? new Refusal(line.error) : null;
         take(line);
     }, (error) => {
         source = null;

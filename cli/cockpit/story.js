@@ -19,8 +19,9 @@ export function story(kind, name) {
 
     async function load() {
         try {
-            const [{text}, events, finished] = await Promise.all(
-                [call("explain", kind, "--", name), lines("events", `--${kind}`, name), finishedOperations()]);
+            const [{text}, events, finished] = await Promise.all([
+                kind === "vm" ? call("explain", "vm", "--", name) : call("explain", "node", "--", name),
+                lines("events", `--${kind}`, name), finishedOperations()]);
 
             why.textContent = text;
             tasks.draw(groupIntoTasks(events, finished).slice(0, TASKS));

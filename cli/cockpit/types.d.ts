@@ -67,12 +67,6 @@ interface View {
     show(root: HTMLElement, rest: string[]): Shown;
 }
 
-/** The changes to one list: the added or changed elements, and the names (or IDs) of the removed ones. */
-interface ListChange<T> {
-    set: T[];
-    gone: string[];
-}
-
 /** An input of a form. Its ID is "1" for the first positional argument, "--node" for an option, or "memory=". */
 interface Field extends Argument {
     id: string;

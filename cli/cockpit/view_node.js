@@ -39,7 +39,6 @@ function ifLost(name) {
                 intro.replaceChildren();
                 return [];
             }
-            /** @type {NodeLoss} */
             const loss = await call("explain", "node", "--if-lost", "--", name);
 
             intro.replaceChildren(outlook(loss));

@@ -79,7 +79,6 @@ export const updates = tab("updates", "Updates", () => {
     }
 
     const ended = keepCurrent(async () => {
-        /** @type {{operations: Operation[]}} */
         const {operations} = await call("ops", "list", "--all").catch(() => ({operations: []}));
 
         last = operations.filter((op) => op.kind === "rolling-update" && op.ended).pop();

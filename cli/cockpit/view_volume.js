@@ -15,7 +15,7 @@ const POLL_MS = 30000; /* files and their sizes change outside the journal */
 /** @typedef {{name: string, size: number, allocated: number}} Tenant */
 /** @typedef {{path: string, kind: string, bytes: number}} Image */
 
-/** @param {Vm & VmUsage} vm @returns {Tenant} */
+/** @param {ListedVm} vm @returns {Tenant} */
 function tenant({name, disk_usage: disks = []}) {
     return {
         name, size: disks.reduce((sum, disk) => sum + disk.size_bytes, 0),
@@ -30,7 +30,6 @@ const liveState = (vm) => (vm ? stateOf(vm) : "removed");
 const tenants = (name) => listing(/** @type {Listing<Tenant>} */ ({
     title: "VMs with disks on this volume", rows: ROWS, pollMs: POLL_MS, empty: "No VM has a disk on this volume.",
     async load() {
-        /** @type {[{vm_names: string[]}, {vms: (Vm & VmUsage)[]}]} */
         const [here, all] = await Promise.all([call("volume", "show", "--", name), call("vm", "list")]);
         const names = new Set(here.vm_names);
 

@@ -71,7 +71,6 @@ async function forecast({name, node, priority}) {
     if (!node || !hasQuorum() || live.nodes.get(node)?.state !== "online") {
         return null;
     }
-    /** @type {NodeLoss} */
     const loss = await call("explain", "node", "--if-lost", "--", node);
     const {to, why} = loss.failovers.find((one) => one.vm === name) || {to: null, why: null};
 

@@ -19,7 +19,7 @@ const PRIORITIES = ["high", "medium", "low", "none"];
 
 /** @type {Map<string, Load>} of the running VMs, by name */
 let loads = new Map();
-/** @type {Map<string, VmUsage>} by name */
+/** @type {Map<string, ListedVm>} by name */
 let usages = new Map();
 
 /** @param {string} name */
@@ -307,13 +307,13 @@ export function vmTable(root, asked, node = "") {
     const scroll = () => draw();
     const chooseAgain = () => choose(new Set(all.map((vm) => vm.name)));
     const stopLoad = watchLoad([], ({vm_loads: measured = []}) => {
-        loads = new Map(measured.map((/** @type {Load & {name: string}} */ load) => [load.name, load]));
+        loads = new Map(measured.map((load) => [load.name, load]));
         chooseAgain();
     });
     const usage = keepCurrent(async () => {
-        const {vms: listed = []} = await call("vm", "list", ...node ? ["--node", node] : []).catch(() => ({}));
+        const {vms: listed} = await call("vm", "list", ...node ? ["--node", node] : []).catch(() => ({vms: []}));
 
-        usages = new Map(listed.map((/** @type {VmUsage & {name: string}} */ vm) => [vm.name, vm]));
+        usages = new Map(listed.map((vm) => [vm.name, vm]));
         chooseAgain();
     }, USAGE_PACE);
 
