@@ -2,12 +2,13 @@
  * view_news.c - builds incremental status updates. A client gets nothing if nothing has changed, and
  * otherwise only the VMs that may have changed. The rest of the status is small and is sent in full.
  *
- * A stamp identifies the status that a client has: "TERM.INDEX" of the last applied journal entry, and a
- * hash of everything else that the status shows. Two states with the same term and index are identical
- * (A1).
+ * A stamp, "TERM.INDEX.STATES.HASH", identifies the status that a client has. TERM and INDEX are those of the
+ * last applied journal entry; two states with the same ones are identical (A1). STATES covers what else the
+ * VMs' states depend on, such as the reachable nodes. HASH covers the rest of the status.
  */
 #include "service/view_impl.h"
 #include "service/view_load.h"
+#include "service/view_state.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,7 +17,7 @@
 
 #include "common/hash.h"
 
-#define STAMP_SIZE 80
+#define STAMP_SIZE 100
 
 static void stamp_add_bytes(struct hash *h, const void *data, size_t len)
 {
@@ -87,7 +88,7 @@ static void stamp_add_unjournaled_status(struct hash *h, const struct shell *sh,
     }
 }
 
-static void compute_status_change_stamp(const struct view *v, char out[STAMP_SIZE])
+static void compute_status_change_stamp(const struct view *v, uint64_t vm_states, char out[STAMP_SIZE])
 {
     struct hash h = {0, 0};
     char hex[33];
@@ -106,21 +107,22 @@ static void compute_status_change_stamp(const struct view *v, char out[STAMP_SIZ
         stamp_add_unjournaled_status(&h, v->shell, v->s);
     }
     hash_hex(h, hex);
-    (void)snprintf(out, STAMP_SIZE, "%" PRIu64 ".%" PRIu64 ".%s", v->s->term, v->s->index, hex);
+    (void)snprintf(out, STAMP_SIZE, "%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%s", v->s->term, v->s->index,
+                   vm_states, hex);
 }
 
-/* Extracts the journal index from a client's stamp ("TERM.INDEX.HASH"). Returns false if the stamp is
- * missing or invalid, or if it is from another term, in which the same index might mean other entries. */
-static bool parse_stamp_journal_index(const struct view *v, const char *stamp, uint64_t *index)
+/* Returns whether only the VMs that the journal has touched since `*index` differ from the client's stamp.
+ * That is not so for an invalid stamp, or one from another term, in which an index may mean other entries. */
+static bool has_untouched_vms(const struct view *v, const char *stamp, uint64_t vm_states, uint64_t *index)
 {
     char *end = NULL;
-    uint64_t term = stamp ? strtoull(stamp, &end, 10) : 0;
 
-    if (stamp == NULL || *end != '.' || term != v->s->term) {
+    if (stamp == NULL || strtoull(stamp, &end, 10) != v->s->term || *end != '.') {
         return false;
     }
-    *index = strtoull(end + 1, NULL, 10);
-    return *index <= v->s->index;
+    *index = strtoull(end + 1, &end, 10);
+    return *end == '.' && strtoull(end + 1, NULL, 10) == vm_states && *index <= v->s->index &&
+           !state_all_touched_since(v->s, *index);
 }
 
 static struct json_object *vms_changed_since(const struct view *v, uint64_t index)
@@ -139,10 +141,11 @@ struct json_object *view_news(const struct view *v, const char *after)
 {
     struct json_object *o = json_object_new_object();
     char stamp[STAMP_SIZE];
-    uint64_t index;
-    bool some = parse_stamp_journal_index(v, after, &index) && !state_all_touched_since(v->s, index);
+    const uint64_t vm_states = view_vm_states_stamp(v);
+    uint64_t index = 0;
+    const bool some = has_untouched_vms(v, after, vm_states, &index);
 
-    compute_status_change_stamp(v, stamp);
+    compute_status_change_stamp(v, vm_states, stamp);
     view_put_text(o, "stamp", stamp);
     if (after == NULL || strcmp(after, stamp) != 0) {
         view_put_bool(o, "some_vms", some);
