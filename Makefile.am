@@ -20,7 +20,6 @@ include clusterd/Makefile.inc
 include agents/Makefile.inc
 include cli/Makefile.inc
 include cli/cockpit/Makefile.inc
-include schema/Makefile.inc
 include xml/Makefile.inc
 include packaging/Makefile.inc
 include tests/Makefile.inc

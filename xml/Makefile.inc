@@ -1,2 +1,2 @@
-pkgdata_DATA = xml/configuration.rng xml/status.rng
-EXTRA_DIST += $(pkgdata_DATA) xml/report.xsl xml/examples/small.xml
+pkgdata_DATA = xml/configuration.rng xml/status.rng xml/output/clusterctl.schema.json
+EXTRA_DIST += xml/configuration.rng xml/status.rng xml/report.xsl xml/examples/small.xml xml/output cli/cockpit/output.d.ts

@@ -9,7 +9,7 @@ import subprocess
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("top_builddir") or os.environ.get("LAB_BUILD") or TOP / "build/run").resolve()
-SCHEMA = json.loads((TOP / "schema/clusterctl.schema.json").read_text("utf-8"))
+SCHEMA = json.loads((TOP / "xml/output/clusterctl.schema.json").read_text("utf-8"))
 COMMANDS = SCHEMA["x-commands"]
 FAILURE = {"$ref": "#/$defs/Failure"}
 TYPE_NAMES = {str: "string", int: "integer", float: "number", bool: "boolean", type(None): "null", list: "array",
@@ -168,5 +168,12 @@ def check(words, text):
         if "--xml" in given:
             check_xml(text)
     except Mismatch as mismatch:
-        raise Mismatch(f"of `clusterctl {' '.join(words)[:200]}` differs from schema/*.schema: {mismatch}") from None
+        raise Mismatch(f"of `clusterctl {' '.join(words)[:200]}` differs from xml/output/*.schema: {mismatch}") from None
     return None
+
+
+def outputs_of_lab_tests():
+    """Returns {lab test: the names of the outputs that it must validate}."""
+    lines = (TOP / "tests/schema/in_lab.txt").read_text("utf-8").splitlines()
+    rows = (line.partition(": ") for line in lines if not line.startswith("#"))
+    return {test: set(names.split(", ")) for test, _, names in rows}
