@@ -90,6 +90,27 @@ static xmlNode *find_counterpart(const struct follow_pairs *edits, const xmlNode
     return edit != NULL ? edit->other : NULL;
 }
 
+/* Returns the device as the pending definition has it, if the running VM has exactly that device, or else
+ * `now`. What libvirt and the agent have filled in at the hot-plug would look like a pending change. */
+static const xmlNode *as_its_owner_wrote_it(struct follow_context *c, xmlNode *now)
+{
+    CLEANUP(follow_pairs_fini) struct follow_pairs devices = {.n = 0};
+
+    if (c->f->admitted == NULL || !is_device(now)) {
+        return now;
+    }
+    follow_pair_children(c, follow_devices_element(c->f->admitted), now->parent, &devices);
+    for (size_t i = 0; i < devices.n; i++) {
+        const struct follow_pair *p = &devices.v[i];
+
+        if (p->other == now && p->defined != NULL && !p->differs &&
+            domain_has_device(c->now, p->defined, true)) {
+            return p->defined;
+        }
+    }
+    return now;
+}
+
 static void add_element(struct follow_context *c, xmlNode *now, const xmlNode *parent,
                         const struct follow_pairs *edits)
 {
@@ -100,7 +121,7 @@ static void add_element(struct follow_context *c, xmlNode *now, const xmlNode *p
     }
     follow_report_element(c, now, CHANGE_ADDED);
     if (own == NULL) {
-        store_copy(c, parent, NULL, now);
+        store_copy(c, parent, NULL, as_its_owner_wrote_it(c, now));
     } else if (xml_is_named(now->parent, "domain")) { /* such as two different parts of <cputune> */
         merge_children(c, NULL, now, own);
     }

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "domain/change.h"
 #include "domain/follow.h"
 
 #ifndef DUMPS /* the build says where they are */
@@ -429,6 +430,42 @@ static void a_pending_edit_wins_only_for_the_values_that_it_changes(void **unuse
     }
 }
 
+/* Otherwise the two definitions would differ, and the device would be listed as a pending change. */
+static void a_hot_plugged_device_is_stored_as_the_pending_definition_has_it(void **unused)
+{
+#define VDB(file, rest)                                                                                      \
+    DEVICES("<disk type='file'><source file='" file "'/><target dev='vdb'/>" rest "</disk>")
+#define PAUSES "<driver cache='none' error_policy='stop' rerror_policy='stop'/>"
+    static const struct {
+        const char *pending, *runs;
+        unsigned differences;
+    } table[] = {
+        {VDB("/v/b", "<driver cache='none'/>"), VDB("/v/b", PAUSES), 0},
+        {NIC(""), NIC("<model type='rtl8139'/><link state='up'/>"), 0},
+        {VDB("/v/b", "<driver cache='none'/>"), VDB("/v/other", PAUSES), 1},
+        {NIC("<mtu size='9000'/>"), NIC(""), 1},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
+        static struct domain_changes changes;
+        char pending[1024], runs[1024];
+        struct follow f = {.whole = true, .settings_xml = runs};
+        struct domain d, next;
+
+        (void)snprintf(pending, sizeof pending, HEAD "%s</domain>", table[i].pending);
+        (void)snprintf(runs, sizeof runs, HEAD "%s</domain>", table[i].runs);
+        parse(HEAD DEVICES("") "</domain>", &d);
+        parse(pending, &next);
+        assert_int_equal(domain_update_from_live(&d, &next, runs, &f, NULL), RC_OK);
+        domain_list_changes(&d, &next, &changes);
+        assert_int_equal(changes.n, table[i].differences);
+        follow_fini(&f);
+        domain_fini(&d);
+        domain_fini(&next);
+    }
+}
+
 static void one_sync_updates_the_stored_xml_even_after_several_changes_to_a_running_vm(void **unused)
 {
     static const char *const dumps[] = {"00-started",   "01-disk-attached", "02-ejected",
@@ -572,6 +609,7 @@ int main(void)
         cmocka_unit_test(what_libvirt_and_the_agent_add_or_rewrite_is_not_a_change),
         cmocka_unit_test(the_settings_of_a_libvirt_network_are_not_a_change),
         cmocka_unit_test(a_pending_edit_wins_only_for_the_values_that_it_changes),
+        cmocka_unit_test(a_hot_plugged_device_is_stored_as_the_pending_definition_has_it),
         cmocka_unit_test(one_sync_updates_the_stored_xml_even_after_several_changes_to_a_running_vm),
         cmocka_unit_test(the_stored_xml_gets_the_new_disk_source_after_a_snapshot_or_block_job),
         cmocka_unit_test(another_path_to_the_same_disk_image_is_not_reported_as_a_change),
