@@ -23,6 +23,7 @@
 #include "domain/qemu_disks.h"
 #include "domain/size.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -221,16 +222,41 @@ static bool changes_definition(const struct cli *c)
     return false;
 }
 
-static void print_cluster_settings(const char *vm, struct json_object *pairs)
+static void print_tags(struct cli *c)
 {
+    AUTO_JSON struct json_object *vm = NULL;
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+
+    put_bool(args, "brief", true);
+    if (query_get(c, "vm show", args, &vm, "show the VM's tags") == 0) {
+        printf("%s: tags=%s\n", c->arg[0],
+               out_is_null(vm, "tags") ? "none" : out_text(out_get(vm, "settings"), "tags"));
+    }
+}
+
+static void print_cluster_settings(struct cli *c, struct json_object *pairs)
+{
+    const bool changes_tags = out_get(pairs, "add_tags") != NULL || out_get(pairs, "remove_tags") != NULL;
+
     JSON_EACH(pairs, it)
     {
         const char *key = json_object_iter_peek_name(&it);
 
-        if (!is_definition_setting(key)) {
-            printf("%s: %s=%s\n", vm, key, out_text(pairs, key));
+        if (!is_definition_setting(key) && !(changes_tags && g_str_has_suffix(key, "tags"))) {
+            printf("%s: %s=%s\n", c->arg[0], key, out_text(pairs, key));
         }
     }
+    if (changes_tags) {
+        print_tags(c);
+    }
+}
+
+static void advise_on_settings(const struct cli *c, struct json_object *pairs)
+{
+    AUTO_JSON struct json_object *request = json_object_new_object();
+
+    put_json(request, "set", json_object_get(pairs));
+    advice_print(c, "vm set", request);
 }
 
 static int run_change_vm_settings(struct cli *c)
@@ -260,9 +286,10 @@ static int run_change_vm_settings(struct cli *c)
     }
     rc = query_get(c, "vm set", args, &answer, what);
     if (rc == 0 && !c->json && !c->xml) {
-        print_cluster_settings(c->arg[0], pairs);
+        print_cluster_settings(c, pairs);
     }
     if (rc == 0 && backs_up) {
+        advise_on_settings(c, pairs);
         advice_print_backup_omissions(c, c->arg[0]);
     }
     if (rc == 0 && resized) {
@@ -296,19 +323,20 @@ static int check_setting_values(struct cli *c, struct json_object *pairs)
 static int check_vm_settings(struct cli *c)
 {
     AUTO_JSON struct json_object *answer = NULL;
-    struct json_object *pairs = query_pairs(c, 1), *args;
+    AUTO_JSON struct json_object *pairs = query_pairs(c, 1);
+    struct json_object *args;
     int rc;
 
     if (pairs == NULL || check_setting_values(c, pairs) != 0) {
-        json_object_put(pairs);
         return RC_USAGE;
     }
     args = client_args("vm", c->arg[0], NULL);
-    put_json(args, "set", pairs);
+    put_json(args, "set", json_object_get(pairs));
     rc = query_get(c, "vm set plan", args, &answer, cli_format("change VM '%.64s'", c->arg[0]).text);
     if (rc != 0) {
         return rc;
     }
+    advise_on_settings(c, pairs);
     if (c->json || c->xml) {
         return print_vm_document(c);
     }

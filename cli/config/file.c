@@ -113,6 +113,8 @@ static void load_option(struct loader *l, const xmlNode *n, struct json_object *
     if ((of_vm ? vm_settings_set(&settings, FEATURE_LEVEL, key, value, &err)
                : options_set(&options, FEATURE_LEVEL, key, value, &err)) != 0) {
         fail_with(l, n, &err);
+    } else if (i == rows) {
+        fail_at(l, n, "'%s' describes a change, and works only with clusterctl vm set", key);
     } else if (out_get(pairs, key) != NULL) {
         fail_at(l, n, "'%s' is set more than once", key);
     } else {

@@ -202,10 +202,20 @@ static int run_and_collect(struct cli *c, char **words, unsigned count, const ch
     return rc;
 }
 
+/* One error is easily overlooked among the other VMs' results. */
+static void summarize_failures(const struct cli *c, struct json_object *failed, size_t tried)
+{
+    if (out_length(failed) > 0 && tried > 1) {
+        cli_note(c, "clusterctl: the command failed for %zu of %zu VMs: %s", out_length(failed), tried,
+                 out_join(failed));
+    }
+}
+
 int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char *key,
                       int (*run)(struct cli *c))
 {
     AUTO_JSON struct json_object *names = json_object_new_array(), *document = json_object_new_object();
+    AUTO_JSON struct json_object *failed = json_object_new_array();
     char **words;
     struct json_object *results = put_list(document, "results");
     const unsigned args = c->args;
@@ -229,8 +239,12 @@ int tags_run_for_each(struct cli *c, unsigned first, unsigned count, const char 
         rc = run_and_collect(c, words, args - count + 1, key, run, result);
         first_failure = first_failure != 0 ? first_failure : rc;
         append_json(results, result);
+        if (rc != 0) {
+            append_text(failed, text_at(names, i));
+        }
     }
     free(words);
+    summarize_failures(c, failed, out_length(results));
     (void)output_document(c, document, NULL);
     return first_failure;
 }

@@ -313,7 +313,7 @@ void value_put_setting(const struct command *command, struct json_object *settin
         *dash = '_';
     }
     for (unsigned i = 0; i < n && strlen(value) < sizeof(struct cli_text); i++) {
-        if (strcmp(rows[i].key, key) == 0) {
+        if (strcmp(rows[i].key, fnmatch("@(add|remove)_tags", key, FNM_EXTMATCH) == 0 ? "tags" : key) == 0) {
             put_text(settings_out, key, normalize_setting_value(&rows[i], value).text);
             return;
         }

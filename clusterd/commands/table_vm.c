@@ -279,6 +279,7 @@ const struct command vm_commands[] = {
                 "So is machine=cluster, which selects the newest version of the VM's machine type that all "
                 "nodes have. per_host_files=PATH,… lists the read-only files that may differ between hosts. "
                 "These keys change the domain XML, like `clusterctl vm edit`.\n\n"
+                "tags= replaces a VM's tags. add_tags=TAG,… and remove_tags=TAG,… keep its other tags.\n\n"
                 "Taking more than half of a running VM's memory needs --yes. Without it, the change stays "
                 "pending until you stop and start the VM; automatic restarts do not apply it.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .key = "vm", .needed = IN_REQUEST},
@@ -611,8 +612,9 @@ const struct command vm_commands[] = {
                 "recovery point for `clusterctl vm restore`. It contains all disks at one point in time, the "
                 "domain XML, the UEFI variables and the TPM state. The disks are stored as standard qcow2 "
                 "images in DIR/NAME-UUID.\n\n"
-                "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. An interrupted "
-                "backup does not affect earlier recovery points, and the next backup continues it. For regular "
+                "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. The backup "
+                "continues if the command is interrupted or killed; use --cancel or `clusterctl ops cancel` to end "
+                "it. For regular "
                 "backups, set backup and backup_to for the VM or the cluster. See docs/backups.md.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST,
               .level = ACCESS_OPERATE},
@@ -624,9 +626,10 @@ const struct command vm_commands[] = {
               .help = "number of recovery points to keep, up to 255 (default: backup_keep in backup_to; "
                       "elsewhere the same as the previous backup, or 7 in a new directory)"},
              {.option = "cancel", .key = "cancel", .level = ACCESS_OPERATE,
-              .help = "cancel a backup that was requested with --no-wait"},
+              .help = "cancel the VM's manual backup"},
              {.option = "list", .level = ACCESS_OPERATE,
-              .help = "only list the recovery points that backup_to held after the last backup"},
+              .help = "only list the recovery points that backup_to held after the last backup; without a VM, "
+                      "list the backup state of all VMs and the known directories, which needs only the level view"},
              {.option = "dry-run", .level = ACCESS_OPERATE,
               .help = "only show the node and the directory"}}},
     {.name = "vm restore",
@@ -650,7 +653,8 @@ const struct command vm_commands[] = {
              {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME,
               .help = "the volume to restore the disks to (default: the volume that held the VM's first "
                       "disk, or else default_volume)"},
-             {.option = "list", .help = "only list the recovery points and their images"},
+             {.option = "list",
+              .help = "only list the VMs in DIR, including removed ones, with their recovery points and images"},
              {.option = "verify", .root = true, .help = "only check all recovery points against their checksums"},
              {.option = "force", .help = "restore what is readable of a damaged backup, and name the damaged ranges"},
              {.option = "unencrypted",

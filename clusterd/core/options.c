@@ -470,11 +470,68 @@ int options_set(struct options *o, unsigned level, const char *key, const char *
                               "list the options: clusterctl option list", &as, err);
 }
 
+static bool list_contains(const char *list, const char *name)
+{
+    char other[NAME_SIZE];
+
+    while (list_next(&list, other)) {
+        if (strcmp(other, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Appends the names of `list` that `except` lacks. `out` must have space for them. */
+static void list_append_except(char *out, size_t size, const char *list, const char *except)
+{
+    char name[NAME_SIZE];
+
+    while (list_next(&list, name)) {
+        const size_t len = strlen(out);
+
+        if (!list_contains(except, name)) {
+            (void)snprintf(out + len, size - len, "%s%s", len > 0 ? "," : "", name);
+        }
+    }
+}
+
+#define TAG_CHANGES_LEVEL 11
+
+/* add_tags and remove_tags are applied here, so that simultaneous commands lose no tag. */
+static int change_tags(struct vm_settings *s, const struct assignment *as, struct err *err)
+{
+    const bool adds = strcmp(as->key, "add_tags") == 0;
+    char tags[2 * OPTION_TEXT_SIZE] = "";
+
+    if (as->level < TAG_CHANGES_LEVEL) {
+        return refuse_level(err, as->key, TAG_CHANGES_LEVEL, as->level);
+    }
+    if (validate_tags(as->key, as->value, err) != 0) {
+        return RC_USAGE;
+    }
+    if (adds && list_contains(as->value, "none")) {
+        return err_set(err, RC_USAGE, "invalid value for add_tags: 'none' is not a tag");
+    }
+    list_append_except(tags, sizeof tags, s->tags, adds ? "" : as->value);
+    list_append_except(tags, sizeof tags, adds ? as->value : "", s->tags);
+    if (strlen(tags) >= OPTION_TEXT_SIZE) {
+        return err_set(err, RC_USAGE, "with add_tags, the tags would have more than %d characters",
+                       OPTION_TEXT_SIZE - 1);
+    }
+    memset(s->tags, 0, sizeof s->tags);
+    memcpy(s->tags, tags, strlen(tags));
+    return 0;
+}
+
 int vm_settings_set(struct vm_settings *s, unsigned level, const char *key, const char *value,
                     struct err *err)
 {
     struct assignment as = {key, value, level};
 
+    if (strcmp(key, "add_tags") == 0 || strcmp(key, "remove_tags") == 0) {
+        return change_tags(s, &as, err);
+    }
     if (strcmp(key, "storage_loss") == 0 && check_choice(&as, err) != 0) {
         return RC_REFUSED;
     }
