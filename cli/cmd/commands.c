@@ -64,7 +64,7 @@ static struct json_object *list_choices(const char *choices)
     return list;
 }
 
-/* ---- the keys of `vm set` and `option set` ---- */
+/* ---- the keys of the `set` commands ---- */
 
 static enum arg_type type_of_key(const struct option_row *row)
 {
@@ -95,28 +95,38 @@ static struct json_object *describe_key(const struct option_row *row, enum arg_t
     return o;
 }
 
-/* `vm set` also accepts these keys, which change the domain XML. */
-static void append_domain_keys(struct json_object *list)
-{
-    static const struct {
-        struct option_row row;
-        enum arg_type type;
-    } keys[] = {
-        {{.key = "memory", .help = "memory size, such as 4G"}, ARG_SIZE},
-        {{.key = "cpus", .help = "number of vCPUs"}, ARG_NUMBER},
-        {{.key = "machine",
-          .help = "'cluster' selects the newest version of the machine type that all nodes have"},
-         ARG_TEXT},
-        {{.key = "per_host_files",
-          .help = "read-only files that may differ between hosts, separated by commas"},
-         ARG_TEXT},
-    };
+/* The keys that are neither cluster options nor VM settings. */
+static const struct {
+    const char *command;
+    enum arg_type type;
+    struct option_row row;
+} other_keys[] = {
+    /* clang-format off */
+    {"vm set", ARG_SIZE, {.key = "memory", .help = "memory size, such as 4G"}},
+    {"vm set", ARG_NUMBER, {.key = "cpus", .help = "number of vCPUs"}},
+    {"vm set", ARG_TEXT, {.key = "machine",
+        .help = "'cluster' selects the newest version of the machine type that all nodes have"}},
+    {"vm set", ARG_TEXT, {.key = "per_host_files",
+        .help = "read-only files that may differ between hosts, separated by commas"}},
+    {"vm set", ARG_TEXT, {.key = "add_tags", .help = "tags to add to those that the VM has"}},
+    {"vm set", ARG_TEXT, {.key = "remove_tags", .help = "tags to remove from those that the VM has"}},
+    {"node set", ARG_TEXT, {.key = "zone",
+        .help = "the room, rack or power feed that the node can fail with, or none"}},
+    {"node set", ARG_WORD, {.key = "migration", .choices = "auto|off",
+        .help = "'off' disables live migration to and from the node"}},
+    {"node set", ARG_TEXT, {.key = "wake",
+        .help = "a MAC address for Wake-on-LAN, or 'fence' to use the node's fence devices"}},
+    {"node set", ARG_VOLUME, {.key = "default_volume",
+        .help = "overrides the cluster option for VMs that are imported to the node or restored on it"}},
+    {"volume set", ARG_TEXT, {.key = "zone", .help = "the zone that the storage fails with, or none"}},
+    {"volume set", ARG_RATE, {.key = "limit",
+        .help = "bandwidth limit for each storage migration to the volume, such as 100M, or none"}},
+    {"volume set", ARG_PATH, {.key = "source",
+        .help = "the new location of a directory volume; first stop its VMs"}},
+    /* clang-format on */
+};
 
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        append_json(list, describe_key(&keys[i].row, keys[i].type, NULL));
-    }
-}
-
+/* The list is empty if the command takes any key, as for an agent's parameters. */
 static struct json_object *describe_keys(const struct command *command, bool of_vm)
 {
     struct json_object *list = json_object_new_array();
@@ -128,8 +138,10 @@ static struct json_object *describe_keys(const struct command *command, bool of_
 
     vm_settings_init(&settings);
     options_init(&options);
-    if (of_vm) {
-        append_domain_keys(list);
+    for (size_t i = 0; i < sizeof other_keys / sizeof *other_keys; i++) {
+        if (strcmp(other_keys[i].command, command->name) == 0) {
+            append_json(list, describe_key(&other_keys[i].row, other_keys[i].type, NULL));
+        }
     }
     for (unsigned i = 0; i < n; i++) {
         append_json(list, describe_key(&rows[i], type_of_key(&rows[i]), defaults));
@@ -154,8 +166,12 @@ static struct json_object *describe_argument(const struct command *command, cons
     put_bool(o, "many", a->many);
     put_bool(o, "required", (a->needed & ON_LINE) != 0);
     put_text(o, "level", access_level_word(a->level));
-    if (a->word != NULL && (a->type == ARG_SETTINGS || a->type == ARG_OPTIONS)) {
-        put_json(o, "keys", describe_keys(command, a->type == ARG_SETTINGS));
+    if (a->word != NULL && (a->type == ARG_SETTINGS || a->type == ARG_OPTIONS || a->type == ARG_PAIRS)) {
+        AUTO_JSON struct json_object *keys = describe_keys(command, a->type == ARG_SETTINGS);
+
+        if (out_length(keys) > 0) {
+            put_json(o, "keys", json_object_get(keys));
+        }
     }
     return o;
 }

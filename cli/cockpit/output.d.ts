@@ -1915,6 +1915,8 @@ interface VmDetails {
     xml?: string;
     /** With --domain: the definition, and the one for the next cold start. */
     next_xml?: string;
+    /** With --domain: the next start's memory, cpus and per_host_files for `vm set`. */
+    definition_settings?: Record<string, string>;
     /** With --domain: the VM runs without the watchdog that libvirt would add. */
     lacks_itco?: boolean;
 }

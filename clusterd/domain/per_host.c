@@ -31,6 +31,20 @@ bool per_host_lists_file(const struct domain *d, const char *path)
     return false;
 }
 
+char *per_host_get_files(const struct domain *d)
+{
+    GString *paths = g_string_new("");
+
+    for (xmlNode *n = xmlFirstElementChild(find_list(d)); n != NULL; n = xmlNextElementSibling(n)) {
+        AUTO_XML_TEXT xmlChar *path = xml_value_at_path(n, "@path");
+
+        if (path != NULL) {
+            g_string_append_printf(paths, "%s%s", paths->len > 0 ? "," : "", (const char *)path);
+        }
+    }
+    return g_string_free(paths, false);
+}
+
 static int check_file_may_differ(const struct domain_needs *needs, const char *path, struct err *e)
 {
     bool is_used = false;

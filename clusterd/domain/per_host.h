@@ -8,6 +8,8 @@
 #include "domain/domain.h"
 
 bool per_host_lists_file(const struct domain *d, const char *path);
+/* Returns the comma-separated paths, which the caller frees with g_free(). */
+char *per_host_get_files(const struct domain *d);
 /* Replaces the list in d's tree with these comma-separated paths, or removes it for "". Fails with RC_REFUSED
  * for a path that need_may_differ() does not allow. Call domain_renew() afterwards. */
 int per_host_set_files(struct domain *d, const char *paths, struct err *e);

@@ -1,6 +1,7 @@
 /* serve_vm.c - handles the `vm` requests. */
 #include "service/handler.h"
 
+#include <glib.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,8 @@
 #include "service/backup.h"
 #include "domain/mac.h"
 #include "domain/needs.h"
+#include "domain/per_host.h"
+#include "domain/size.h"
 #include "domain/warn.h"
 #include "service/plan.h"
 #include "service/serve_features.h"
@@ -82,6 +85,29 @@ static struct json_object *vm_state_explanation_json(const struct view *v, const
                : NULL;
 }
 
+/* The keys of `vm set` that the domain XML stores, with the values for the VM's next start. */
+static void put_definition_settings(const struct vm *vm, struct json_object *o)
+{
+    const char *xml = vm_next_counts(vm) ? vm->next->xml : vm->xml;
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+
+    if (domain_load(xml, strlen(xml), "the VM's domain XML", &d, NULL) != 0) {
+        return;
+    }
+    const struct domain_size size = domain_get_memory_and_vcpus(&d);
+    const bool is_gib = size.current_mib % 1024 == 0;
+    g_autofree char *memory =
+        g_strdup_printf("%" PRIu64 "%c", size.current_mib / (is_gib ? 1024 : 1), is_gib ? 'G' : 'M');
+    g_autofree char *cpus = g_strdup_printf("%u", size.current_cpus);
+    g_autofree char *files = per_host_get_files(&d);
+    struct json_object *settings = json_object_new_object();
+
+    put_text(settings, "memory", memory);
+    put_text(settings, "cpus", cpus);
+    put_text(settings, "per_host_files", files);
+    put_json(o, "definition_settings", settings);
+}
+
 static int handle_vm_show(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
@@ -98,6 +124,9 @@ static int handle_vm_show(struct call *c, struct json_object **result)
         }
         if (arg_flag(c, "brief") && features_lack_itco(c->view.s)) { /* for `config diff` */
             put_bool(*result, "lacks_itco", true);
+        }
+        if (!arg_flag(c, "brief")) {
+            put_definition_settings(vm, *result);
         }
     }
     view_put_vm_details(&c->view, vm, *result); /* the schema has them last */
