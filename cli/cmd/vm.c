@@ -600,8 +600,9 @@ static int migrate_options(struct cli *c, struct json_object *options)
 static int move_vms(struct cli *c)
 {
     const char *mode = cli_flag(c, "live") ? "live" : cli_flag(c, "quick") ? "quick" : NULL;
+    const char *method = cli_flag(c, "dry-run") ? NULL : cli_value(c, "method"); /* a plan has none */
     struct json_object *options = client_args(
-        "to", cli_value(c, "to"), "mode", mode, "method", cli_value(c, "method"), "storage",
+        "to", cli_value(c, "to"), "mode", mode, "method", method, "storage",
         cli_value(c, "storage"), "to_host", cli_value(c, "to-host"), "pool", cli_value(c, "pool"), NULL);
     bool disks = cli_flag(c, "storage") || cli_flag(c, "disk");
     int rc = migrate_options(c, options);
