@@ -1,44 +1,27 @@
 /* action_table.js - which commands the page offers where. Their forms come from clusterctl's command table. */
-import {call} from "./clusterctl.js";
-import {newVmOffers} from "./pickers.js";
+import {
+    clonedVm, clusterOptions, diskLimits, diskSize, fenceAgents, importedVm, manyVmSettings, networkSettings, newDisk,
+    newInterface, newMedium, newVm, nodeSettings, otherVolumes, replicaSettings, roleSettings, targetNodes, vmBootOrder,
+    vmName, vmSettings, volumeSettings, witnessPlaces, witnessZone,
+} from "./adjustments.js";
 import {mayCancel} from "./rights.js";
 import {live} from "./state.js";
+import {showUploads} from "./upload_area.js";
 
 /** @param {Vm} vm */
 const isDown = (vm) => ["stopped", "saved", "failed"].includes(vm.state);
 
-/** @param {Subject} subject a VM, whose size and settings are returned by field ID; several VMs have none */
-async function vmSettings({values = {}}) {
-    const [name, ...others] = values[1];
-
-    if (others.length > 0) {
-        return {};
-    }
-    const {settings, memory_mib: mib, cpus} = await call("vm", "show", "--", name);
-    const all = {...settings, memory: mib % 1024 ? `${mib}M` : `${mib / 1024}G`, cpus};
-
-    return Object.fromEntries(Object.entries(all).map(([key, value]) => [`${key}=`, String(value ?? "")]));
-}
-
-async function clusterOptions() {
-    /** @type {{options: {key: string, value: string|null}[]}} */
-    const {options} = await call("option", "list");
-
-    return Object.fromEntries(options.map(({key, value}) => [`${key}=`, value ?? ""]));
-}
-
-const mediumOffers = async () => ({2: (await newVmOffers())["--iso"]});
-
-const MOVES_DISKS = ["--storage", "--disk", "--keep"];
+const TAG_CHANGES = ["add_tags=", "remove_tags="];
+const MOVES_DISKS = ["--storage", "--disk", "--keep", "--reuse"];
 const LEAVES_CLUSTER = ["--from-host", "--to-host", "--to-site", "--network", "--pool", "--unencrypted"];
 
 /** @type {Record<string, Action[]>} by place */
 export const ACTIONS = {
     cluster: [
         {command: "disarm", label: "Pause high availability", button: "Pause", common: ["--for"],
-            initial: async () => ({"--for": "30m"}), can: (cluster) => cluster.armed},
+            adjust: () => ({"--for": {initial: "30m"}}), can: (cluster) => cluster.armed},
         {command: "arm", label: "Resume high availability", button: "Resume", can: (cluster) => !cluster.armed},
-        {command: "option set", label: "Options", title: "Cluster options", button: "Save", initial: clusterOptions,
+        {command: "option set", label: "Options", title: "Cluster options", button: "Save", adjust: clusterOptions,
             common: ["no_quorum=", "spare_nodes=", "make_room=", "balance=", "default_volume="]},
         {command: "cluster shutdown", label: "Shut down cluster", button: "Shut down", danger: true,
             says: "Stop all VMs in order, and power off all hosts. The VMs start again when the hosts boot.",
@@ -53,22 +36,61 @@ export const ACTIONS = {
         {command: "node drain", label: "Drain", follows: true, common: ["--blocked"], omit: ["--zone"],
             can: (node) => node.mode !== "drained" && node.state === "online"},
         {command: "node resume", label: "Resume", follows: true, common: ["--failback"], omit: ["--zone"],
-            initial: async () => ({"--failback": "now"}),
+            adjust: () => ({"--failback": {initial: "now"}}),
             can: (node) => node.mode !== "active" && (node.power ?? "awake") === "awake"},
+        {command: "node set", label: "Edit", button: "Save", adjust: nodeSettings,
+            common: ["zone=", "migration=", "default_volume=", "wake="]},
+        {command: "node sleep", label: "Sleep", title: "Empty and power off",
+            can: (node) => node.state === "online" && (node.power ?? "awake") === "awake"},
         {command: "node wake", label: "Wake", follows: true, can: (node) => ["asleep", "failed"].includes(node.power)},
         {command: "node fence", label: "Fence", follows: true, danger: true, omit: ["--zone"],
             can: (node) => ["online", "unclean"].includes(node.state)},
         {command: "node confirm-down", label: "Confirm power-off", title: "Confirm power-off of", danger: true,
             omit: ["--zone", "--query"], can: (node) => ["unclean", "fencing"].includes(node.state)},
+        {command: "node remove", label: "Remove", danger: true,
+            can: (node) => node.mode === "drained" || node.state === "offline"},
     ],
-    fences: [{command: "fence add", label: "Add fence device", button: "Add", primary: true,
+    nodes: [
+        {command: "cluster join", label: "Add node", button: "Add", primary: true,
+            says: "Validate a host, and configure it as a node. This host's root must be able to log in there by SSH."},
+        {command: "balance", label: "Balance load", button: "Balance"},
+        {command: "make-room", label: "Make room"},
+        {command: "drill", label: "Failover drill", button: "Start", follows: true, danger: true, common: ["1", "--at"],
+            says: "Test failover by crashing one empty host at a time. If you select no node, all are tested.",
+            omit: ["--report", "--html"]},
+    ],
+    fences: [{command: "fence add", label: "Add fence device", button: "Add", primary: true, adjust: fenceAgents,
         common: ["2", "--from-file"]}],
+    fence: [
+        {command: "fence test", label: "Test"},
+        {command: "fence remove", label: "Remove", danger: true},
+    ],
+    witnesses: [{command: "quorum witness", label: "Add witness", button: "Add", fixed: {1: ["add"]}, needs: ["2"],
+        says: "Give a vote to a small disk that is independent of the nodes.", adjust: witnessPlaces}],
+    witness: [
+        {command: "quorum witness", label: "Set zone", title: "Set the zone of", button: "Save", fixed: {1: ["set"]},
+            says: "Name the zone that the witness fails with.", common: ["2"], adjust: witnessZone},
+        {command: "quorum witness", label: "Remove", danger: true, fixed: {1: ["remove"]}, omit: ["2"],
+            says: "The cluster loses the vote of the witness."},
+    ],
+    networks: [{command: "network add", label: "Add network", button: "Add", primary: true}],
+    network: [
+        {command: "network add", label: "Edit", button: "Save", says: "Change the subnet or its roles.",
+            common: ["--order", "--limit"], adjust: networkSettings},
+        {command: "network remove", label: "Remove", danger: true},
+    ],
+    roles: [{command: "role add", label: "Add role", button: "Add", primary: true, common: ["--vms"]}],
+    role: [
+        {command: "role add", label: "Edit", button: "Save", fixed: {"--replace": [""]}, common: ["--vms"],
+            adjust: roleSettings},
+        {command: "role remove", label: "Remove", danger: true},
+    ],
     vms: [
         {command: "vm create", label: "Create VM", button: "Create", primary: true, needs: ["1"], omit: ["--list"],
-            says: "Create a VM from a disk image or template, or install one from an ISO image.", offers: newVmOffers,
+            says: "Create a VM from a disk image or template, or install one from an ISO image.", adjust: newVm,
             common: ["--image", "--iso", "--os", "--memory", "--cpus", "--disk", "--storage", "--network", "--address",
                 "--ssh-key", "--start"]},
-        {command: "vm import", label: "Import VM", button: "Import",
+        {command: "vm import", label: "Import VM", button: "Import", adjust: importedVm,
             common: ["1", "--name", "--storage", "--network", "--start"]},
         {command: "vm add", label: "Add libvirt VM", button: "Add", common: ["--from", "--storage", "--start"]},
         {command: "vm restore", label: "Restore VM", button: "Restore", common: ["--name", "--point", "--volume"]},
@@ -81,43 +103,52 @@ export const ACTIONS = {
         {command: "vm reboot", label: "Reboot", follows: true,
             can: (vm) => vm.state === "running" && vm.operation === null},
         {command: "vm migrate", label: "Migrate", follows: true, common: ["--to"], says: "Move VMs to another node.",
-            omit: [...MOVES_DISKS, ...LEAVES_CLUSTER], can: (vm) => vm.operation === null && live.nodes.size > 1},
+            adjust: targetNodes, omit: [...MOVES_DISKS, ...LEAVES_CLUSTER],
+            can: (vm) => vm.operation === null && live.nodes.size > 1},
         {command: "vm reset", label: "Reset", follows: true, danger: true,
             can: (vm) => vm.state === "running" && vm.operation === null},
-        {command: "vm set", label: "Edit", button: "Save", initial: vmSettings, many: true,
+        {command: "vm set", label: "Edit", button: "Save", adjust: vmSettings, omit: TAG_CHANGES,
             common: ["memory=", "cpus=", "priority=", "tags="]},
+        {command: "vm set", label: "Edit", button: "Save", adjust: manyVmSettings, many: true,
+            says: "Each VM keeps the values that you leave empty, and its other tags.",
+            common: [...TAG_CHANGES, "priority=", "memory=", "cpus="], omit: ["tags=", "per_host_files="]},
         {command: "vm edit", label: "Discard changes", title: "Discard pending changes of", button: "Discard",
             says: "Keep the VM as it runs now.", needs: ["--discard"], omit: ["--file"], can: (vm) => Boolean(vm.next)},
-        {command: "vm clone", label: "Clone", common: ["--storage", "--address", "--start"]},
-        {command: "vm rename", label: "Rename", can: (vm) => vm.state === "stopped" && vm.operation === null},
+        {command: "vm clone", label: "Clone", common: ["--storage", "--address", "--start"], adjust: clonedVm},
+        {command: "vm rename", label: "Rename", adjust: vmName,
+            can: (vm) => vm.state === "stopped" && vm.operation === null},
         {command: "vm remove", label: "Remove", danger: true, common: ["--disks"],
             can: isDown},
     ],
-    notes: [{command: "vm set", label: "Edit notes", title: "Edit the notes of", button: "Save", initial: vmSettings,
-        says: "Everyone who can see the VM can read its notes and tags.", common: ["notes=", "tags="]}],
-    size: [{command: "vm set", label: "Resize", button: "Save", initial: vmSettings, common: ["memory=", "cpus="]}],
-    boot: [{command: "vm boot-order", label: "Change order", title: "Change the boot order of", button: "Save"}],
+    notes: [{command: "vm set", label: "Edit notes", title: "Edit the notes of", button: "Save", adjust: vmSettings,
+        says: "Everyone who can see the VM can read its notes and tags.", common: ["notes=", "tags="],
+        omit: TAG_CHANGES}],
+    size: [{command: "vm set", label: "Resize", button: "Save", adjust: vmSettings, common: ["memory=", "cpus="],
+        omit: TAG_CHANGES}],
+    boot: [{command: "vm boot-order", label: "Change order", title: "Change the boot order of", button: "Save",
+        adjust: vmBootOrder}],
     disks: [
         {command: "vm disk add", label: "Add disk", title: "Add a disk to", button: "Add",
-            common: ["2", "--image", "--storage"]},
+            common: ["2", "--image", "--storage"], adjust: newDisk},
         {command: "vm disk attach", label: "Attach disk", title: "Attach an existing disk to", button: "Attach"},
         {command: "vm media insert", label: "Insert medium", title: "Insert a medium into", button: "Insert",
-            offers: mediumOffers},
+            adjust: newMedium},
         {command: "vm migrate", label: "Move disks", title: "Move the disks of", button: "Move", follows: true,
             says: "Move the disks to another volume. A running VM keeps running.", needs: ["--storage"],
             omit: ["--disk", ...LEAVES_CLUSTER], can: () => live.volumes.size > 1},
     ],
     disk: [
-        {command: "vm disk resize", label: "Resize", can: (disk) => !disk.isReadOnly},
+        {command: "vm disk resize", label: "Resize", adjust: diskSize, can: (disk) => !disk.isReadOnly},
         {command: "vm disk limit", label: "Limit", title: "Limit the I/O of", button: "Save",
-            common: ["--bandwidth", "--iops"]},
+            common: ["--bandwidth", "--iops"], adjust: diskLimits},
         {command: "vm disk remove", label: "Remove", danger: true},
     ],
     drive: [
-        {command: "vm media insert", label: "Insert", title: "Insert a medium into", offers: mediumOffers},
+        {command: "vm media insert", label: "Insert", title: "Insert a medium into", adjust: newMedium},
         {command: "vm media eject", label: "Eject", can: (drive) => drive.source !== ""},
     ],
-    nics: [{command: "vm nic add", label: "Add interface", title: "Add a network interface to", button: "Add"}],
+    nics: [{command: "vm nic add", label: "Add interface", title: "Add a network interface to", button: "Add",
+        adjust: newInterface}],
     nic: [
         {command: "vm nic link", label: "Disconnect", fixed: {3: ["down"]}, says: "The guest sees an unplugged cable.",
             can: (nic) => nic.isUp},
@@ -136,17 +167,20 @@ export const ACTIONS = {
     allBackups: [
         {command: "vm backup", label: "Back up all", title: "Back up all VMs", button: "Back up",
             fixed: {"--all": [""]}, common: ["--to"], omit: ["1", "--cancel", "--list"]},
-        {command: "option set", label: "Default schedule", button: "Save", initial: clusterOptions,
+        {command: "option set", label: "Default schedule", button: "Save", adjust: clusterOptions,
             says: "For the VMs without a schedule of their own.", common: ["backup=", "backup_to=", "backup_keep="]},
     ],
     backups: [
         {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel", "--list"]},
-        {command: "vm set", label: "Schedule", title: "Schedule backups of", button: "Save", initial: vmSettings,
-            says: "Back up the VM regularly.", common: ["backup=", "backup_to=", "backup_keep="]},
+        {command: "vm set", label: "Schedule", title: "Schedule backups of", button: "Save", adjust: vmSettings,
+            says: "Back up the VM regularly.", common: ["backup=", "backup_to=", "backup_keep="], omit: TAG_CHANGES},
     ],
     backup: [
+        {command: "vm restore", label: "Restore", common: ["--name", "--volume"],
+            omit: ["--list", "--verify", "--hand-over", "--replace"], can: (vm) => !vm.name},
         {command: "vm restore", label: "Restore as new VM", title: "Restore", button: "Restore", needs: ["--name"],
-            common: ["--name", "--volume"], omit: ["--list", "--verify", "--hand-over", "--replace"]},
+            common: ["--name", "--volume"], omit: ["--list", "--verify", "--hand-over", "--replace"],
+            can: (vm) => Boolean(vm.name)},
         {command: "vm restore", label: "Restore in place", title: "Restore", button: "Restore", danger: true,
             fixed: {"--replace": [""]}, says: "Replace the disks of the stopped VM with those of this recovery point.",
             omit: ["--list", "--verify", "--hand-over", "--name"], can: (vm) => vm.state === "stopped"},
@@ -157,7 +191,13 @@ export const ACTIONS = {
     volumes: [{command: "volume add", label: "Add volume", button: "Add", primary: true,
         common: ["--source", "--type"]}],
     volume: [
-        {command: "volume drain", label: "Drain", follows: true, can: () => live.volumes.size > 1},
+        {command: "volume upload", label: "Upload image", title: "Upload images to", show: showUploads,
+            can: (volume) => volume.type === "directory"},
+        {command: "volume set", label: "Edit", button: "Save", adjust: volumeSettings, common: ["zone=", "limit="]},
+        {command: "volume accept", label: "Accept storage", title: "Accept restored storage as", button: "Accept",
+            danger: true, can: (volume) => ["offline", "partial"].includes(volume.state)},
+        {command: "volume drain", label: "Drain", follows: true, adjust: otherVolumes,
+            can: () => live.volumes.size > 1},
         {command: "volume remove", label: "Remove", danger: true},
     ],
     rules: [{command: "rule add", label: "Add rule", button: "Add", primary: true, needs: ["2"],
@@ -174,7 +214,8 @@ export const ACTIONS = {
         {command: "replica sync", label: "Sync", can: (replica) => replica.state !== "paused"},
         {command: "replica pause", label: "Pause", can: (replica) => replica.state !== "paused"},
         {command: "replica resume", label: "Resume", can: (replica) => replica.state === "paused"},
-        {command: "replica set", label: "Edit", button: "Save", common: ["--every", "--points", "--limit"]},
+        {command: "replica set", label: "Edit", button: "Save", adjust: replicaSettings,
+            common: ["--every", "--points", "--limit"]},
         {command: "replica remove", label: "Remove", danger: true},
     ],
     received: [
@@ -182,7 +223,14 @@ export const ACTIONS = {
         {command: "replica test", label: "End test", title: "End the test of", fixed: {"--end": [""]},
             says: "Stop and delete the test copy.", omit: ["--point", "--network"], can: (replica) => replica.isTested},
         {command: "replica failover", label: "Fail over", danger: true, slow: true,
-            can: (replica) => replica.state !== "taken-over"},
+            can: (replica) => replica.state !== "taken-over" && !live.vms.has(replica.vm)},
+        {command: "replica failback", label: "Fail back", danger: true, slow: true,
+            can: (replica) => replica.state !== "taken-over" && live.vms.has(replica.vm)},
+        {command: "replica seed", label: "Load initial copy", title: "Load the initial copy of", button: "Load",
+            can: (replica) => replica.points.length === 0},
+        {command: "replica receive", label: "Receive again", title: "Resume receiving",
+            can: (replica) => replica.state === "taken-over" && !live.vms.has(replica.vm)},
+        {command: "replica delete", label: "Delete", title: "Delete the replica of", danger: true},
     ],
     alerts: [{command: "alert add", label: "Add alert", button: "Add", primary: true,
         common: ["--mail", "--program", "--kind"]}],

@@ -4,7 +4,7 @@ import {commands, namedVms} from "./commands.js";
 import {element} from "./dom.js";
 import {counted} from "./parts.js";
 import {perform} from "./perform.js";
-import {may, permits} from "./rights.js";
+import {isAccepted, may, permits} from "./rights.js";
 import {live} from "./state.js";
 
 /** @typedef {"node"|"vm"|"operation"} Kind */
@@ -12,13 +12,14 @@ import {live} from "./state.js";
 const OBJECTS = {vm: live.vms, node: live.nodes, operation: live.operations};
 
 /**
- * Returns the levels that an action needs. A command that this clusterctl lacks gives undefined.
+ * Returns the levels that an action needs. Returns undefined if no user can run its command now.
  * @param {Action} action
  */
 function levelsOf({command: name, needs = []}) {
     const command = commands.get(name);
 
-    return command && [command, ...command.fields.filter(({id}) => needs.includes(id))].map(({level}) => level);
+    return command && isAccepted(command)
+        ? [command, ...command.fields.filter(({id}) => needs.includes(id))].map(({level}) => level) : undefined;
 }
 
 /**
@@ -47,7 +48,7 @@ function group(about, buttons) {
  * Returns the buttons for one place of the page, or null if the user can do nothing there.
  * @param {string} place
  * @param {Subject} [subject]
- * @param {any} [object] is passed to each action's `can`
+ * @param {any} [object] is passed to each action's `can`, and with the subject to its `adjust`
  */
 export function offer(place, subject = {}, object = null) {
     /** @param {Action} action */
@@ -58,7 +59,7 @@ export function offer(place, subject = {}, object = null) {
     }
 
     return group(subject.name, ACTIONS[place].filter(isPossible)
-        .map((action) => actionButton(action, `${place} ${subject.name}`, () => subject)));
+        .map((action) => actionButton(action, `${place} ${subject.name}`, () => ({...subject, object}))));
 }
 
 /**
@@ -95,8 +96,9 @@ function selection(kind, names) {
  */
 export function actions(kind, ...names) {
     const about = selection(kind, names).name;
+    const takesSoMany = (/** @type {Action} */ action) => action.follows || Boolean(action.many) === names.length > 1;
 
-    return group(about, ACTIONS[kind].filter((action) => names.length === 1 || action.follows || action.many)
+    return group(about, ACTIONS[kind].filter(takesSoMany)
         .map((action) => ({action, n: applicable(kind, names, action).length})).filter(({n}) => n > 0)
         .map(({action, n}) => actionButton(action, `${kind} ${about}`,
             () => selection(kind, applicable(kind, names, action)), n < names.length && ` (${n})`)));

@@ -16,14 +16,15 @@ import {overview} from "./view_overview.js";
 import {recoveries} from "./view_recoveries.js";
 import {replicas} from "./view_replicas.js";
 import {alerts, networks, rules, volumes} from "./view_settings.js";
+import {setup} from "./view_setup.js";
 import {updates} from "./view_updates.js";
 import {vm} from "./view_vm.js";
 import {vms} from "./view_vms.js";
 import {volume} from "./view_volume.js";
 
 /** @type {View[]} */
-const views = [overview, vms, volumes, networks, rules, backups, replicas, alerts, updates, recoveries, events, vm,
-    node, volume];
+const views = [overview, vms, volumes, networks, rules, backups, replicas, alerts, updates, recoveries, events,
+    setup, vm, node, volume];
 
 const page = /** @type {HTMLElement} */ (document.getElementById("page"));
 const name = element("h1", {}, "Cluster");

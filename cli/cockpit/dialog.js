@@ -32,6 +32,7 @@ export function dialog(title) {
     const made = {
         title, body, foot,
         closed: () => {},
+        reword: (error) => error,
         close: () => box.close(),
         open() {
             document.body.append(box);

@@ -1,9 +1,27 @@
 /* hints.js - renders clusterctl's errors and hints. A command in a hint is a button that opens its dialog. */
-import {capitalized, namedVms} from "./commands.js";
+import {ACTIONS} from "./action_table.js";
+import {capitalized, isPairs, isSetting, namedVms} from "./commands.js";
 import {element} from "./dom.js";
 import {splitHint} from "./hint_commands.js";
 import {perform} from "./perform.js";
-import {may} from "./rights.js";
+import {isAccepted, may} from "./rights.js";
+
+/**
+ * Returns a title such as "Drain node2": that of the page's own action for these values, and the objects' names.
+ * @param {Command} command
+ * @param {Values} values
+ */
+function titleOf(command, values) {
+    const own = Object.values(ACTIONS).flat().find(({command: name, needs = [], omit = [], fixed = {}}) =>
+        name === command.name && needs.every((id) => values[id]) && !omit.some((id) => id !== "--zone" && values[id]) &&
+        Object.entries(fixed).every(([id, value]) => values[id]?.join() === value.join()));
+    const first = command.fields.find((field) => values[field.id] && !field.choices &&
+        (field.word !== null ? !isSetting(field) && !isPairs(field) : ["--zone", "--node", "--vm"].includes(field.id)));
+    const kind = first?.id === "--zone" ? "zone " : first?.type === "operation" ? "operation " : "";
+    const names = first && kind + values[first.id].join(", ");
+
+    return [own ? own.title || own.label : capitalized(command.summary), names].filter(Boolean).join(own ? " " : ": ");
+}
 
 /**
  * @param {{line: string, command: Command, values: Values}} found
@@ -13,11 +31,11 @@ function commandButton({line, command, values}, hint) {
     const vms = namedVms(command, values), used = command.fields.filter((field) => values[field.id]);
     /** @type {Action} */
     const action = {
-        command: command.name, label: capitalized(command.summary), button: "Run", fixed: values,
+        command: command.name, label: titleOf(command, values), button: "Run", fixed: values,
         says: hint === line ? undefined : capitalized(hint), slow: command.name === "update",
     };
 
-    return ![command, ...used].every(({level}) => may(level, vms)) ? element("code", {}, line)
+    return !isAccepted(command) || ![command, ...used].every(({level}) => may(level, vms)) ? element("code", {}, line)
         : element("button", {type: "button", class: "command", "data-key": line, onclick: () => perform(action)}, line);
 }
 

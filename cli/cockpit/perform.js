@@ -4,12 +4,15 @@ import {button, dialog} from "./dialog.js";
 import {element} from "./dom.js";
 import {buildForm} from "./form.js";
 import {trouble} from "./hints.js";
-import {affectedVms, dryRun, hasDryRun, possibleNodes} from "./preview.js";
+import {place} from "./parts.js";
+import {affectedVms, dryRun, hasDryRun, plansMoves, possibleNodes} from "./preview.js";
 import {runOperations} from "./run_operations.js";
 import {runTask} from "./run_task.js";
 
 /** Lets a click that ended the editing of a field reach its button before the preview moves that button. */
 const PREVIEW_DELAY_MS = 300;
+/** The view that lists an object, by the command that removes the object. */
+const LISTS = new Map([["vm remove", "vms"], ["volume remove", "volumes"], ["node remove", ""]]);
 
 /**
  * Returns the values for each run of the command. One that takes a single name runs once for each selected object.
@@ -49,20 +52,21 @@ function previewArea(command, form) {
         current?.stop();
         current = null;
         area.replaceChildren();
+        form.unmark();
     }
 
     async function show() {
         clear();
-        if (!form.isComplete() || !hasDryRun(command, form.read())) {
+        if (!form.isComplete() || form.isUnchanged() || !hasDryRun(command, form.read())) {
             return;
         }
         const mine = current = dryRun(command, form.read());
 
         area.replaceChildren(element("h3", {}, "Preview"), element("p", {class: "note"}, "Checking…"));
-        const result = await mine.result;
+        const render = await mine.result;
 
         if (mine === current) {
-            area.lastChild?.replaceWith(result);
+            area.lastChild?.replaceWith(render(form.reword));
         }
     }
 
@@ -84,19 +88,51 @@ function context(command, action, vms) {
     if (action.places && vms.length === 1) {
         return possibleNodes(vms[0]);
     }
-    return vms.length > 1 && !hasDryRun(command, {}) && affectedVms(vms);
+    return vms.length > 1 && !plansMoves(command, {}) && affectedVms(vms);
 }
 
 /**
- * Opens the action's dialog. A command that only shows something, or asks first, runs immediately.
- * @param {Action} action
- * @param {Subject} [subject] the objects that the user has chosen
+ * Leaves the page of an object that the command has renamed or removed.
+ * @param {Command} command
+ * @param {Values} values
  */
-export async function perform(action, subject = {}) {
+function leaveOldPage(command, values) {
+    const [kind, name, ...tab] = cockpit.location.path, list = LISTS.get(command.name);
+
+    if (!command.name.startsWith(`${kind} `) || name !== values[1]?.[0]) {
+        return;
+    }
+    if (command.name === "vm rename") {
+        location.replace(place(kind, values[2][0], ...tab));
+    } else if (list !== undefined) {
+        location.replace(place(list));
+    }
+}
+
+/**
+ * A form whose values or choices cannot be loaded still works, but shows why they are missing.
+ * @param {Action} action
+ * @param {Subject} subject
+ * @returns {Promise<[Adjustments, Trouble[]]>}
+ */
+async function adjustmentsFor(action, subject) {
+    try {
+        return [await action.adjust?.(subject) || {}, []];
+    } catch (error) {
+        return [{}, [/** @type {Error} */ (error)]];
+    }
+}
+
+/**
+ * A command that only shows something, or asks first, runs immediately.
+ * @param {Dialog} box
+ * @param {Action} action
+ * @param {Subject} subject
+ */
+async function showCommand(box, action, subject) {
     const command = /** @type {Command} */ (commands.get(action.command));
-    const box = dialog([action.title || action.label, subject.name].filter(Boolean).join(" "));
-    const fixed = {...subject.values, ...action.fixed};
-    const form = await buildForm(command, action, fixed, await action.initial?.(subject).catch(() => ({})) || {});
+    const fixed = {...subject.values, ...action.fixed}, [adjustments, failures] = await adjustmentsFor(action, subject);
+    const form = await buildForm(command, action, fixed, adjustments);
     const preview = previewArea(command, form), line = element("code", {class: "line"}), errors = element("div");
     const pane = element("div", {class: "pane"}, errors,
         element("p", {}, action.says || `${capitalized(command.summary)}.`), form.element,
@@ -117,11 +153,12 @@ export async function perform(action, subject = {}) {
     function describe() {
         line.textContent = runsOf(command, form.read()).map((values) => commandLine(command, values)).join("\n");
         previewButton.hidden = !hasDryRun(command, form.read()) || (form.isEmpty && !action.slow);
+        submit.disabled = previewButton.disabled = form.isUnchanged();
     }
 
     /** @param {Trouble[]} refusals why the last attempt failed */
     function showForm(refusals) {
-        errors.replaceChildren(...refusals.map(trouble));
+        errors.replaceChildren(...refusals.map(form.reword).map(trouble));
         box.closed = () => {
             preview.clear();
             form.close();
@@ -135,27 +172,47 @@ export async function perform(action, subject = {}) {
     /** @param {Trouble[]} refusals */
     function returnToForm(refusals) {
         showForm(refusals);
-        submit.focus();
+        /** @type {HTMLElement} */ (form.element.querySelector(".marked :is(input, select)") || submit)
+            .focus({preventScroll: true});
     }
 
-    function run() {
-        const runs = runsOf(command, form.read()).map((values) => wordsOf(command, values));
+    async function run() {
+        const values = form.read(), runs = runsOf(command, values).map((each) => wordsOf(command, each));
 
         preview.clear();
-        action.follows ? runOperations(box, line, runs, returnToForm) : runTask(box, line, runs[0], returnToForm);
+        if (action.follows) {
+            runOperations(box, line, runs, returnToForm);
+        } else if (await runTask(box, line, runs[0], returnToForm)) {
+            leaveOldPage(command, values);
+        }
     }
 
+    box.reword = form.reword;
     form.element.oninput = describe;
-    form.element.onchange = action.slow ? preview.clear : preview.showSoon;
+    form.element.onchange = () => {
+        describe();
+        action.slow ? preview.clear() : preview.showSoon();
+    };
     form.element.onsubmit = (event) => {
         event.preventDefault();
         run();
     };
-    showForm([]);
+    showForm(failures);
     if (command.level === "view" || action.asks) {
         run();
     } else if (box.body.isConnected) {
         /** @type {HTMLElement|null} */ (form.element.querySelector(":scope > .row :is(input, select)"))?.focus();
         action.slow || preview.show();
     }
+}
+
+/**
+ * Opens the action's dialog.
+ * @param {Action} action
+ * @param {Subject} [subject] the objects that the user has chosen
+ */
+export function perform(action, subject = {}) {
+    const box = dialog([action.title || action.label, subject.name].filter(Boolean).join(" "));
+
+    action.show ? action.show(box, subject) : showCommand(box, action, subject);
 }

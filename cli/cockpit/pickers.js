@@ -1,5 +1,6 @@
 /* pickers.js - the values that a form offers for an argument, by the argument's type. */
 import {call} from "./clusterctl.js";
+import {isSetting} from "./commands.js";
 import {size} from "./parts.js";
 import {live} from "./state.js";
 
@@ -7,13 +8,16 @@ const SUGGESTIONS_MAX = 50;
 /** Types whose objects are not part of the live state. `clusterctl TYPE list` prints them. */
 const LISTED = ["site", "alert", "fence", "network"];
 
-/** @param {ClusterNode} node */
-const nodeChoice = ({name, state, mode}) =>
-    ({value: name, note: state !== "online" ? state : mode !== "active" ? mode : ""});
+/** @returns {Choice[]} */
+export const nodeChoices = () => [...live.nodes.values()].map(({name, state, mode}) =>
+    ({value: name, note: state !== "online" ? state : mode !== "active" ? mode : ""}));
 
-/** @param {Volume} volume */
-const volumeChoice = ({name, state, size_bytes: total, free_bytes: free}) =>
-    ({value: name, note: state !== "online" ? state : total ? `${size(free)} free` : ""});
+/** @param {string} [type] of the volumes; the default is all @returns {Choice[]} */
+export const volumeChoices = (type) => [...live.volumes.values()].filter((volume) => !type || volume.type === type)
+    .map(({name, state, size_bytes: total, free_bytes: free}) =>
+        ({value: name, note: state !== "online" ? state : total ? `${size(free)} free` : ""}));
+
+const zones = () => [...new Set([...live.nodes.values()].flatMap((node) => node.zone || []))].sort();
 
 /**
  * Returns all values that the field accepts, or null if it takes free text.
@@ -28,43 +32,18 @@ export async function choicesFor(field) {
         return null;
     }
     if (["node", "nodes", "any-node", "members"].includes(field.type)) {
-        return [...live.nodes.values()].map(nodeChoice);
+        return nodeChoices();
     }
-    if (field.type === "volume" && !field.id.endsWith("=")) {
-        return [...live.volumes.values()].map(volumeChoice);
+    if (field.type === "volume") {
+        return [...volumeChoices(), ...isSetting(field) ? [{value: "none"}] : []];
     }
     if (!LISTED.includes(field.type)) {
         return null;
     }
-    /** @type {{name: string}[]} */
-    const objects = await call(field.type, "list").then((list) => list[`${field.type}s`], () => []);
+    const list = /** @type {Promise<Record<string, {name: string}[]>>} */ (call(field.type, "list"));
+    const objects = await list.then((document) => document[`${field.type}s`], () => []);
 
     return objects.length > 0 ? objects.map(({name}) => ({value: name})) : null;
-}
-
-/** @param {string} network such as "bridge:br0" */
-const networkName = (network) => network.replace(/^bridge:/, "");
-
-/**
- * Returns the lists and defaults for a new VM, by field ID.
- * @returns {Promise<Record<string, Partial<Field>>>}
- */
-export async function newVmOffers() {
-    /** @type {{templates: string[], images: {path: string, kind: string, bytes: number}[], networks: string[],
-        network: string|null, volume: string|null}} */
-    const {templates, images, networks, network, volume} = await call("vm", "create", "--list");
-    const ofKind = (/** @type {string} */ wanted) => images.filter(({kind}) => kind === wanted)
-        .map(({path, bytes}) => ({value: path, label: path.slice(path.lastIndexOf("/") + 1), note: size(bytes)}));
-
-    return {
-        "--image": {images: [...templates.map((value) => ({value, note: "template"})), ...ofKind("image")]},
-        "--iso": {images: ofKind("iso")},
-        "--network": {
-            offered: [...networks, "none"].map((value) => ({value, label: networkName(value)})),
-            example: network ? `automatic (${networkName(network)})` : "automatic",
-        },
-        "--storage": volume ? {example: `automatic (${volume})`} : {},
-    };
 }
 
 /**
@@ -108,13 +87,13 @@ function pathCompleter() {
  */
 export function completerFor(field) {
     const paths = field.type === "path" || field.type === "file" ? pathCompleter() : null;
-    const templates = field.value?.includes("TEMPLATE") ? [...live.vms.values()].filter((vm) => vm.template) : [];
     const objects = /** @type {Record<string, Map<string, unknown>>} */ (
         {vm: live.vms, vms: live.vms, node: live.nodes, volume: live.volumes})[field.type];
+    const known = field.suggested || (field.value === "ZONE" || field.id === "zone=" ? zones() : null);
 
-    return !paths && !objects ? null : async (typed) => {
+    return !paths && !objects && !known ? null : async (typed) => {
         const start = paths ? 0 : typed.search(/[^\s,]*$/), before = typed.slice(0, start);
-        const all = paths ? [...templates.map((vm) => vm.name), ...await paths(typed)] : [...objects.keys()];
+        const all = [...known || [], ...paths ? await paths(typed) : objects?.keys() || []];
 
         return all.filter((name) => name.includes(typed.slice(start))).slice(0, SUGGESTIONS_MAX)
             .map((name) => before + name);

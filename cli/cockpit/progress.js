@@ -44,8 +44,8 @@ function tally(operations) {
         .map((word) => `${words.filter((one) => one === word).length.toLocaleString()} ${word}`).join(", ");
 }
 
-/** @param {Operation} op */
-function row(op) {
+/** @param {Operation} op @param {Reword} reword */
+function row(op, reword) {
     const word = stateWord(op), part = word === "running" ? op.progress : null;
 
     return element("li", {class: op.parent ? "part" : null},
@@ -53,25 +53,26 @@ function row(op) {
         part !== null && element("progress", {value: part, "aria-label": describe(op)}, `${Math.round(part * 100)} %`),
         op.ended && ` after ${seconds(Date.parse(op.ended) - Date.parse(op.started))}`,
         op.warning && element("p", {}, `Warning: ${op.warning}`),
-        op.error && element("p", {}, op.error));
+        op.error && element("p", {}, reword({message: op.error}).message));
 }
 
-/** @param {Operation} operation whose blocked VMs and hints are listed */
-function remarks({blocked = [], remedies = []}) {
+/** @param {Operation} operation whose blocked VMs and hints are listed @param {Reword} reword */
+function remarks({blocked = [], remedies = []}, reword) {
     return [
-        ...blocked.map((b) => element("p", {}, `VM '${b.vm}' was not moved: ${b.why}`)),
-        ...remedies.map((r) => hint(`VM '${r.vm}': ${r.hint}`)),
+        ...blocked.map((b) => element("p", {}, `VM '${b.vm}' was not moved: ${reword({message: b.why}).message}`)),
+        ...remedies.map(({vm, hint: text}) => ({vm, ...reword({message: "", hint: text})}))
+            .map((r) => hint(r.hint && `VM '${r.vm}': ${r.hint}`)),
     ];
 }
 
 /**
- * Shows the operations in `root` until they have finished.
- * @param {HTMLElement} root
+ * Shows the operations in the dialog until they have finished.
+ * @param {Dialog} box
  * @param {Operation[]} begun
  * @param {(failed: number) => void} ended
  * @returns {() => void} stops the display; the operations continue
  */
-export function follow(root, begun, ended) {
+export function follow({body: root, reword}, begun, ended) {
     /** @type {Map<string, Operation|null>} finished operations by ID; null if the result is no longer known */
     const ends = new Map();
     /** @type {Map<string|null, Map<string, Operation>>} the parts of each operation; the status omits finished ones */
@@ -98,7 +99,7 @@ export function follow(root, begun, ended) {
         const shown = rows.length > ROWS_MAX ? rows.filter((op) => op.state !== "done").slice(0, ROWS_MAX) : rows;
 
         count.textContent = rows.length > 1 ? tally(counted) : "";
-        list.replaceChildren(...shown.map(row));
+        list.replaceChildren(...shown.map((op) => row(op, reword)));
         rest.textContent = rows.length > shown.length ? `and ${rows.length - shown.length} more` : "";
     }
 
@@ -110,7 +111,7 @@ export function follow(root, begun, ended) {
 
             operations.forEach((op) => ends.set(op.id, op));
             remember(operations.flatMap((op) => op.operations || []));
-            said.append(...operations.flatMap(remarks), ...errors.map(trouble));
+            said.append(...operations.flatMap((op) => remarks(op, reword)), ...errors.map(reword).map(trouble));
         } catch (error) {
             said.append(trouble(/** @type {Error} */ (error)));
         }

@@ -71,13 +71,13 @@ function showProgress(box, line, {operations, errors}) {
         cancel.remove();
     };
 
-    box.body.replaceChildren(...errors.map(trouble));
+    box.body.replaceChildren(...errors.map(box.reword).map(trouble));
     box.foot.replaceChildren(line, close, cancel, status);
     close.focus();
     if (operations.length === 0) {
         end(0);
     } else if (box.body.isConnected) {
-        box.closed = follow(box.body, operations, end);
+        box.closed = follow(box, operations, end);
     }
 }
 
@@ -93,7 +93,7 @@ export async function runOperations(box, line, runs, refused, agreed = false) {
     const answer = await send(runs, agreed), no = button("Cancel", box.close, "link");
 
     if (answer.questions.length > 0) {
-        box.body.replaceChildren(...answer.errors.map(trouble),
+        box.body.replaceChildren(...answer.errors.map(box.reword).map(trouble),
             ...answer.questions.map((text) => element("p", {class: "question", role: "alert"}, text)));
         box.foot.replaceChildren(line,
             button("Continue", () => runOperations(box, line, answer.asked, refused, true), "danger"), no);

@@ -9,10 +9,12 @@ import {terminal} from "./terminal.js";
 const CONFIRMATION = / Continue\? \[y\/N\]$/;
 const CTRL_C = "\x03";
 
-let running = 0;
+/** @type {Set<string[]>} the commands in progress */
+const running = new Set();
 
-// Leaving the page closes the terminals, which ends their commands.
-addEventListener("beforeunload", (event) => running > 0 && event.preventDefault());
+// Leaving the page closes the terminals, which ends their commands. Only backups continue.
+addEventListener("beforeunload", (event) =>
+    [...running].some(([group, verb]) => `${group} ${verb}` !== "vm backup") && event.preventDefault());
 
 /**
  * Shows a question of the command.
@@ -59,6 +61,7 @@ function banner(box) {
  * @param {HTMLElement} line the equivalent command
  * @param {string[]} words
  * @param {(errors: Trouble[]) => void} refused called if the command failed without any other output
+ * @returns {Promise<boolean>} whether the command has succeeded
  */
 export async function runTask(box, line, words, refused) {
     const output = element("pre", {class: "output", role: "log", hidden: true}), question = element("div");
@@ -113,15 +116,15 @@ export async function runTask(box, line, words, refused) {
         }
     });
 
-    running++;
+    running.add(words);
     box.body.replaceChildren(output, question);
     showRunning();
     const {lines, errors} = await task.ended;
 
-    running--;
+    running.delete(words);
     announceCommandEnded();
     print(lines);
-    question.replaceChildren(...errors.map(trouble));
+    question.replaceChildren(...errors.map(box.reword).map(trouble));
     box.closed = () => {};
     setState(errors.length === 0 ? "Done." : "Failed.", button("Close", box.close, "primary"));
     if (errors.length > 0 && output.hidden) {
@@ -129,4 +132,5 @@ export async function runTask(box, line, words, refused) {
     } else if (errors.length > 0) {
         status.before(button("Back", () => refused(errors), "link"));
     }
+    return errors.length === 0;
 }

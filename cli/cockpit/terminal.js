@@ -9,25 +9,31 @@ const ESCAPES = /\x1b\[[\d;]*[A-Za-z]|^\^C|\^C$/g;
 const visible = (line) => line.replace(ESCAPES, "").split("\r").filter(Boolean).pop() || "";
 
 /**
- * Separates the errors that end a failed command's output from the lines before them.
- * @param {string[]} lines
+ * Separates a failed command's errors from its other output. With several VMs, the two alternate.
+ * @param {string[]} all
  * @param {Exception} exception
  */
-function splitErrors(lines, exception) {
-    const first = lines.findIndex((line) => line.startsWith("clusterctl: "));
+function splitErrors(all, exception) {
+    /** @type {string[]} */
+    const lines = [];
     /** @type {Trouble[]} */
     const errors = [];
+    let isInError = false;
 
-    for (const line of first < 0 ? [] : lines.slice(first)) {
-        const hint = /^\s*hint: (.*)/.exec(line);
+    for (const line of all) {
+        /** @type {RegExpExecArray|null} a message, one of several causes of the previous one, or a hint */
+        const found = (isInError ? /^(clusterctl: |(?=- )| *hint: )(.*)/ : /^(clusterctl: )(.*)/).exec(line);
 
-        if (hint) {
-            errors[errors.length - 1].hint = hint[1];
-        } else if (line !== "") {
-            errors.push({message: line.replace(/^clusterctl: /, "")});
+        isInError = found !== null;
+        if (!found) {
+            lines.push(line);
+        } else if (found[1].endsWith("hint: ")) {
+            errors[errors.length - 1].hint = found[2];
+        } else {
+            errors.push({message: found[2]});
         }
     }
-    return first < 0 ? {lines, errors: [{message: exception.message}]} : {lines: lines.slice(0, first), errors};
+    return {lines, errors: errors.length > 0 ? errors : [{message: exception.message}]};
 }
 
 /**

@@ -27,14 +27,15 @@ function pathOrThrow(printed, {problem, message}) {
 /**
  * Cockpit would buffer any amount of input, so the page stays only a few batches ahead of clusterctl.
  * @param {File} file
+ * @param {string} name on the volume
  * @param {string} volume "" for the default
  * @param {(bytes: number) => void} progress
  * @returns {{cancel: () => void, path: Promise<string>}}
  */
-export function upload(file, volume, progress) {
+export function upload(file, name, volume, progress) {
     const channel = cockpit.channel({
         payload: "stream", binary: true, err: "message", superuser: "try",
-        spawn: ["clusterctl", "--json", "volume", "upload", "--acknowledge", `--name=${file.name}`,
+        spawn: ["clusterctl", "--json", "volume", "upload", "--acknowledge", `--name=${name}`,
             `--size=${file.size}`, ...volume ? [`--storage=${volume}`] : [], "-"],
     });
     const decoder = new TextDecoder();
