@@ -2,6 +2,7 @@ cockpitdir = $(datadir)/cockpit/clusterd
 dist_cockpit_DATA = \
 	cli/cockpit/action_table.js \
 	cli/cockpit/actions.js \
+	cli/cockpit/adjustments.js \
 	cli/cockpit/cluster.css \
 	cli/cockpit/cluster.js \
 	cli/cockpit/clusterctl.js \
@@ -12,10 +13,13 @@ dist_cockpit_DATA = \
 	cli/cockpit/console_screen.js \
 	cli/cockpit/console_serial.js \
 	cli/cockpit/console_session.js \
+	cli/cockpit/controls.js \
 	cli/cockpit/dialog.css \
 	cli/cockpit/dialog.js \
 	cli/cockpit/dom.js \
+	cli/cockpit/domain_xml.js \
 	cli/cockpit/entries.js \
+	cli/cockpit/field_errors.js \
 	cli/cockpit/field_texts.js \
 	cli/cockpit/forecasts.js \
 	cli/cockpit/form.js \
@@ -48,6 +52,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/theme.js \
 	cli/cockpit/timeline.js \
 	cli/cockpit/upload.js \
+	cli/cockpit/upload_area.js \
 	cli/cockpit/view_backups.js \
 	cli/cockpit/view_events.js \
 	cli/cockpit/view_node.js \
@@ -55,6 +60,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/view_recoveries.js \
 	cli/cockpit/view_replicas.js \
 	cli/cockpit/view_settings.js \
+	cli/cockpit/view_setup.js \
 	cli/cockpit/view_updates.js \
 	cli/cockpit/view_vm.js \
 	cli/cockpit/view_vms.js \
@@ -65,4 +71,5 @@ dist_cockpit_DATA = \
 	cli/cockpit/vm_summary.js \
 	cli/cockpit/vm_table.js
 
-EXTRA_DIST += cli/cockpit/.eslintrc.json cli/cockpit/tsconfig.json cli/cockpit/types.d.ts
+EXTRA_DIST += cli/cockpit/.eslintrc.json cli/cockpit/forms.d.ts \
+	cli/cockpit/tsconfig.json cli/cockpit/types.d.ts
