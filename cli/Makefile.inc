@@ -124,6 +124,7 @@ libcli_a_SOURCES = \
 	cli/report/gather.c cli/report/gather.h \
 	cli/request/advice.c cli/request/advice.h \
 	cli/request/client.c cli/request/client.h \
+	cli/request/detach.c cli/request/detach.h \
 	cli/request/definition_check.c cli/request/definition_check.h \
 	cli/request/names.c cli/request/names.h \
 	cli/request/outcome.c cli/request/outcome.h \

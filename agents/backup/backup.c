@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -361,7 +362,8 @@ static int run_backup_cycle(struct backup *b, struct err *e)
 
         *e = (struct err)ERR_INIT;
         now.news = (struct cycle_status){.may_copy = true};
-        rc = choose_history_and_run_cycle(b, e);
+        rc = backup_report_progress(b->request, 0, e); /* it may have been cancelled while it waited */
+        rc = rc != RC_OK ? rc : choose_history_and_run_cycle(b, e);
         until = now.news.bytes > before ? monotonic_ms() + b->wait_ms : until;
     } while (rc == RC_BUSY && check_vm_stayed_off(b, e) == RC_OK &&
              wait_before_busy_vm_retry(e, until, said));
@@ -550,31 +552,30 @@ int backup_create(struct json_object *request, struct json_object *result, struc
     if (b == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
+    (void)signal(SIGPIPE, SIG_IGN); /* the reader of the progress may have gone */
     rc = parse_backup_request(b, request, e);
-    if (rc != RC_OK) {
-        return rc;
-    }
-    lock = lock_take(BACKUP_LOCKS, b->vm.uuid, b->wait_ms,
-                     e); /* two backups would disturb each other's dirty bitmaps */
+    /* Two backups would disturb each other's dirty bitmaps. */
+    lock = rc == RC_OK ? lock_take(BACKUP_LOCKS, b->vm.uuid, b->wait_ms, e) : -1;
     if (lock < 0) {
-        return lock;
+        backup_report_local_failure(request, false, e->msg);
+        return rc != RC_OK ? rc : lock;
     }
     b->deleted_ms = json_object_new_array();
     put_json(result, "deleted_ms", b->deleted_ms);
-    backup_report_local_state(request, "running", NULL);
+    backup_report_local_start(request);
     rc = add_recovery_point(b, result, e);
     if (is_history_found_damaged(b, rc)) {
         rc = add_recovery_point(b, result, e);
     }
     if (rc != RC_OK) {
         log_deleted_points(b);
-        backup_report_local_state(request, "failed", e->msg);
+        backup_report_local_failure(request, true, e->msg);
         return rc;
     }
     if (get_json(request, "request") != NULL) {
         log_deleted_points(b); /* in the service's log */
     }
-    backup_report_local_state(request, "done", NULL);
+    backup_report_local_success(request, result);
     return RC_OK;
 }
 

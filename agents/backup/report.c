@@ -63,18 +63,39 @@ static struct json_object *new_report(struct json_object *request)
     return report;
 }
 
-void backup_report_local_state(struct json_object *request, const char *state, const char *error)
+/* Takes `report`. */
+static void send_local_state(struct json_object *request, const char *state, struct json_object *report)
 {
-    struct json_object *report;
-
     if (!is_local(request) || !takes_reports(request)) {
+        json_object_put(report);
         return;
     }
-    report = new_report(request);
-    if (error != NULL) {
-        backup_report_put_text(report, "text", error);
-    }
+    backup_report_put_text(report, "to", message_get_text(request, "dir"));
     send_state(get_text(request, "name"), state, report);
+}
+
+void backup_report_local_start(struct json_object *request)
+{
+    send_local_state(request, "running", new_report(request));
+}
+
+void backup_report_local_success(struct json_object *request, struct json_object *result)
+{
+    struct json_object *report = new_report(request);
+
+    message_put_number(report, "time_ms", message_get_number(result, "time_ms"));
+    send_local_state(request, "done", report);
+}
+
+void backup_report_local_failure(struct json_object *request, bool has_begun, const char *error)
+{
+    struct json_object *report = new_report(request);
+
+    backup_report_put_text(report, "text", error);
+    if (!has_begun) {
+        put_bool(report, "refused", true);
+    }
+    send_local_state(request, "failed", report);
 }
 
 int backup_report_progress(struct json_object *request, unsigned percent, struct err *e)

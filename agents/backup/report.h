@@ -15,8 +15,10 @@
 
 /* Adds a member with a text that clusterd accepts: control characters become spaces. */
 void backup_report_put_text(struct json_object *report, const char *key, const char *text);
-/* Reports the state of a backup that clusterctl has started. The replication service reports the others. */
-void backup_report_local_state(struct json_object *request, const char *state, const char *error);
+/* These report on a backup that clusterctl has started. The replication service reports the others. */
+void backup_report_local_start(struct json_object *request);
+void backup_report_local_success(struct json_object *request, struct json_object *result);
+void backup_report_local_failure(struct json_object *request, bool has_begun, const char *error);
 /* Reports in large steps, because each is an event. Fails if a backup by clusterctl has been cancelled. */
 int backup_report_progress(struct json_object *request, unsigned percent, struct err *e);
 /* Reports damage, if `folder` is the history of one of this cluster's VMs in its backup_to. */

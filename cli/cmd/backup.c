@@ -12,6 +12,7 @@
 #include "cli.h"
 #include "request/advice.h"
 #include "request/client.h"
+#include "request/detach.h"
 #include "output/output.h"
 #include "request/query.h"
 #include "request/tags.h"
@@ -25,21 +26,22 @@
 #define LIST_TIMEOUT_MS 30000
 #define START_MS        120000 /* how long to wait for a starting VM to run */
 #define POLL_MS         1000
+
 /* ---- shared helpers ---- */
 
-/* Resolves `dir` to the absolute path of an existing directory. Returns 0, or the code of the printed
- * error. */
-static int resolve_directory(struct cli *c, const char *dir, char out[PATH_MAX])
+/* Resolves `dir` to the absolute path of an existing directory. */
+static int resolve_directory(const char *dir, char out[PATH_MAX], struct err *err)
 {
     struct stat st;
 
-    if (realpath(dir, out) == NULL || stat(out, &st) < 0 || !S_ISDIR(st.st_mode)) {
-        return cli_refuse(c, RC_NOT_FOUND,
-                          "check the path: the directory must already exist, and be mounted, on the node "
-                          "where you run this command",
-                          "directory '%s' does not exist on this host", dir);
+    if (realpath(dir, out) != NULL && stat(out, &st) == 0 && S_ISDIR(st.st_mode)) {
+        return 0;
     }
-    return 0;
+    (void)err_set(err, RC_NOT_FOUND, "directory '%s' does not exist on this host", dir);
+    err_hint(err,
+             "check the path: the directory must already exist, and be mounted, on the node where you run "
+             "this command");
+    return RC_NOT_FOUND;
 }
 
 /* ---- vm backup ---- */
@@ -76,14 +78,28 @@ static bool is_vm_still_stopped(struct cli *c)
     return off;
 }
 
+/* Tells the cluster of a backup that has failed before it began. */
+static void report_refusal(struct cli *c, const char *dir, const char *reason)
+{
+    struct json_object *args =
+        client_args("vm", c->arg[0], "state", "failed", "to", dir, "text", out_clean(reason), NULL);
+    AUTO_JSON struct json_object *answer = NULL;
+    struct err ignored = ERR_INIT;
+
+    put_bool(args, "local", true);
+    put_bool(args, "refused", true);
+    (void)client_call(c, "backup report", args, &answer, &ignored);
+}
+
 /* Waits until the VM is either running or stopped, and returns its description in *vm. Refuses a saved VM. */
-static int wait_until_vm_running_or_stopped(struct cli *c, struct json_object **vm)
+static int wait_until_vm_running_or_stopped(struct cli *c, const char *dir, struct json_object **vm)
 {
     int64_t until = monotonic_ms() + START_MS;
     int rc = fetch_vm_with_xml(c, vm);
 
     while (rc == 0 && out_is_null(*vm, "node") && !is_vm_stopped_and_idle(*vm)) {
         if (monotonic_ms() > until) {
+            report_refusal(c, dir, "timed out waiting for the VM to be either running or stopped");
             return cli_refuse(
                 c, RC_BUSY,
                 cli_format("see what the VM is waiting for: clusterctl explain vm %s", c->arg[0]).text,
@@ -96,6 +112,8 @@ static int wait_until_vm_running_or_stopped(struct cli *c, struct json_object **
         rc = fetch_vm_with_xml(c, vm);
     }
     if (rc == 0 && !out_is_null(*vm, "saved_state")) {
+        report_refusal(c, dir,
+                       "the VM is saved, and its disks are consistent only together with its saved memory");
         return cli_refuse(
             c, RC_REFUSED,
             cli_format("start the VM, then repeat the backup: clusterctl vm start %s", c->arg[0]).text,
@@ -182,13 +200,14 @@ static int try_backup(struct cli *c, const char *dir, bool *should_retry)
     AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;
     struct err err = ERR_INIT;
     bool first = !*should_retry;
-    int rc = wait_until_vm_running_or_stopped(c, &vm);
+    int rc = wait_until_vm_running_or_stopped(c, dir, &vm);
 
     *should_retry = false;
     if (rc != 0) {
         return rc;
     }
     if (client_call(c, "replica scratch", client_args("vm", c->arg[0], NULL), &scratch, &err) != 0) {
+        report_refusal(c, dir, err.msg);
         return cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]);
     }
     advice_print_pending_changes(c, vm, "a backup");
@@ -222,18 +241,21 @@ static int check_keep_option(struct cli *c)
 
 static int back_up_on_this_host(struct cli *c)
 {
+    struct err err = ERR_INIT;
     char dir[PATH_MAX];
     bool again = false;
-    int rc = resolve_directory(c, cli_value(c, "to"), dir);
+    int rc;
 
-    if (rc == 0) {
-        do {
-            rc = try_backup(c, dir, &again);
-            if (again) {
-                cli_note(c, "%s: the VM is starting; the backup continues once it is running", c->arg[0]);
-            }
-        } while (again);
+    if (resolve_directory(cli_value(c, "to"), dir, &err) != 0) {
+        report_refusal(c, cli_value(c, "to"), err.msg);
+        return cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]);
     }
+    do {
+        rc = try_backup(c, dir, &again);
+        if (again) {
+            cli_note(c, "%s: the VM is starting; the backup continues once it is running", c->arg[0]);
+        }
+    } while (again);
     return rc;
 }
 
@@ -243,14 +265,13 @@ static int plan_backup(struct cli *c, struct json_object **plan)
     const char *to = cli_value(c, "to");
     struct err err = ERR_INIT;
     char dir[PATH_MAX];
-    int rc = to != NULL && to[0] != '/' ? resolve_directory(c, to, dir) : 0;
+    int rc = to != NULL && to[0] != '/' ? resolve_directory(to, dir, &err) : 0;
 
-    if (rc != 0) {
-        return rc;
+    if (rc == 0) {
+        rc = client_call(c, "vm backup plan",
+                         client_args("vm", c->arg[0], "to", to != NULL && to[0] != '/' ? dir : to, NULL),
+                         plan, &err);
     }
-    rc = client_call(c, "vm backup plan",
-                     client_args("vm", c->arg[0], "to", to != NULL && to[0] != '/' ? dir : to, NULL), plan,
-                     &err);
     return rc != 0 ? cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]) : 0;
 }
 
@@ -267,20 +288,8 @@ static int print_backup_plan(struct cli *c, struct json_object *plan)
 static int back_up_one_vm(struct cli *c)
 {
     AUTO_JSON struct json_object *plan = NULL, *result = NULL;
-    int rc;
+    int rc = check_keep_option(c);
 
-    if (cli_flag(c, "cancel") + cli_flag(c, "list") +
-            (cli_flag(c, "to") || cli_flag(c, "keep") || cli_flag(c, "dry-run")) >
-        1) {
-        return cli_refuse(c, RC_USAGE, NULL, "--cancel and --list cannot be combined with other options");
-    }
-    if (cli_flag(c, "cancel")) {
-        return cluster_backup_cancel(c);
-    }
-    if (cli_flag(c, "list")) {
-        return cluster_backup_list(c);
-    }
-    rc = check_keep_option(c);
     rc = rc != 0 ? rc : plan_backup(c, &plan);
     if (rc != 0 || cli_flag(c, "dry-run")) {
         return rc != 0 ? rc : print_backup_plan(c, plan);
@@ -296,14 +305,75 @@ static int back_up_one_vm(struct cli *c)
     return rc;
 }
 
+/* ---- several VMs ---- */
+
+static unsigned series_length; /* global, because tags_run_for_each() passes no context */
+
+/* Returns when the VM's last backup was cancelled, or 0 if it was not. */
+static int64_t time_of_cancellation(struct cli *c)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL), *directories, *last;
+    AUTO_JSON struct json_object *vm = NULL;
+    struct err ignored = ERR_INIT;
+
+    put_bool(args, "brief", true);
+    (void)client_call(c, "vm show", args, &vm, &ignored);
+    directories = out_get(out_get(vm, "backup"), "directories");
+    last = out_length(directories) > 0 ? json_object_array_get_idx(directories, 0) : NULL;
+    return strcmp(out_text(last, "result"), "cancelled") == 0 ? out_time_ms(out_text(last, "ended")) : 0;
+}
+
+/* A cancellation ends the series, because its client may be gone. After RC_BUSY, it was our own timeout. */
+static int back_up_next_vm(struct cli *c)
+{
+    int64_t cancelled_ms = time_of_cancellation(c);
+    int rc = back_up_one_vm(c);
+
+    (void)fflush(stdout);
+    series_length++;
+    if (rc != RC_BUSY && time_of_cancellation(c) > cancelled_ms) {
+        cli_note(c, "any remaining VMs are skipped after the cancellation");
+        detach_interrupt_self();
+    }
+    return rc;
+}
+
+static bool names_several_vms(const struct cli *c)
+{
+    return cli_flag(c, "tag") || cli_flag(c, "all") || c->args > 1;
+}
+
 /* One at a time, like scheduled backups on one node. */
+static int back_up_selected_vms(struct cli *c)
+{
+    int rc =
+        tags_run_for_each(c, 0, c->args, "backup", names_several_vms(c) ? back_up_next_vm : back_up_one_vm);
+
+    if (rc == 0 && series_length > 0 && !c->json && !c->xml) { /* failures have their own summary */
+        printf("%u VM%s %s\n", series_length, series_length == 1 ? "" : "s",
+               cli_flag(c, "dry-run") || c->no_wait ? "to back up" : "backed up");
+    }
+    return rc;
+}
+
 static int run_backup(struct cli *c)
 {
-    if ((cli_flag(c, "tag") || cli_flag(c, "all") || c->args > 1) &&
-        (cli_flag(c, "list") || cli_flag(c, "cancel"))) {
+    const bool has_others = cli_flag(c, "to") || cli_flag(c, "keep") || cli_flag(c, "dry-run");
+
+    if (!cli_flag(c, "cancel") && !cli_flag(c, "list")) {
+        return cli_flag(c, "dry-run") ? back_up_selected_vms(c)
+                                      : detach_run(c, back_up_selected_vms, "backup");
+    }
+    if (cli_flag(c, "cancel") + cli_flag(c, "list") + has_others > 1) {
+        return cli_refuse(c, RC_USAGE, NULL, "--cancel and --list cannot be combined with other options");
+    }
+    if (names_several_vms(c) || (c->args == 0 && cli_flag(c, "cancel"))) {
         return cli_refuse(c, RC_USAGE, NULL, "--cancel and --list take one VM, and no other options");
     }
-    return tags_run_for_each(c, 0, c->args, "backup", back_up_one_vm);
+    if (cli_flag(c, "cancel")) {
+        return cluster_backup_cancel(c);
+    }
+    return c->args == 0 ? cluster_backup_list_all(c) : cluster_backup_list(c);
 }
 
 /* ---- vm restore ---- */
@@ -313,12 +383,15 @@ static int run_backup(struct cli *c)
 static int select_only_backup_in_directory(struct cli *c, struct json_object *backups, const char *dir,
                                            struct json_object **found)
 {
-    char hint[PATH_MAX + 100];
+    char hint[2 * PATH_MAX + 200];
 
     *found = json_object_array_get_idx(backups, 0);
     if (out_length(backups) > 1) {
-        (void)snprintf(hint, sizeof hint, "specify one subdirectory, for example: clusterctl vm restore '%s'",
-                       out_text(*found, "folder"));
+        (void)snprintf(
+            hint, sizeof hint,
+            "list them (clusterctl vm restore '%s' --list), and specify one subdirectory, for example: "
+            "clusterctl vm restore '%s'",
+            dir, out_text(*found, "folder"));
         return cli_refuse(c, RC_USAGE, hint, "'%s' contains %zu backup histories", dir, out_length(backups));
     }
     if (!out_is_null(*found, "error")) {
@@ -336,13 +409,16 @@ static int act_on_backups(struct cli *c, const char *dir, struct json_object *fo
     int rc;
 
     if (cli_flag(c, "list")) {
-        return backup_histories_list(c, found);
+        return backup_histories_list(c, dir, found);
     }
     if (out_length(backups) == 0) {
-        return cli_refuse(c, RC_NOT_FOUND,
-                          "specify the backup directory (the value of --to when the backup was made), or one "
-                          "of its subdirectories",
-                          "no backup found in '%s'", dir);
+        struct err err = ERR_INIT;
+
+        (void)err_set(&err, RC_NOT_FOUND, "no backup found in '%s'", dir);
+        err_hint(&err,
+                 "specify the backup directory (the value of --to when the backup was made), or one of its "
+                 "subdirectories");
+        return backup_histories_refuse_missing(c, dir, &err);
     }
     if (cli_flag(c, "verify")) {
         return backup_histories_verify(c, found);
@@ -364,15 +440,13 @@ static int run_restore(struct cli *c)
                       cli_flag(c, "volume") || cli_flag(c, "replace") || cli_flag(c, "force");
     struct err err = ERR_INIT;
     char dir[PATH_MAX];
-    int rc;
 
     if (cli_flag(c, "verify") + cli_flag(c, "hand-over") + has_others > 1) {
         return cli_refuse(c, RC_USAGE, NULL,
                           "--verify and --hand-over cannot be combined with other options");
     }
-    rc = resolve_directory(c, c->arg[0], dir);
-    if (rc != 0) {
-        return rc;
+    if (resolve_directory(c->arg[0], dir, &err) != 0) {
+        return backup_histories_refuse_missing(c, c->arg[0], &err);
     }
     request = client_args("dir", dir, NULL);
     if (replicas_run_local_action("backups", request, LIST_TIMEOUT_MS, &found, &err) != 0) {

@@ -1,5 +1,6 @@
 /* option.c - settings of the whole cluster. */
 #include "cli.h"
+#include "request/advice.h"
 #include "request/client.h"
 #include "output/output.h"
 #include "request/query.h"
@@ -95,7 +96,11 @@ static int run_set(struct cli *c)
     if (cli_flag(c, "force")) {
         put_bool(args, "force", true);
     }
-    rc = query_get(c, "option set", args, &result, "change the options");
+    rc = query_get(c, "option set", json_object_get(args), &result, "change the options");
+    if (rc == 0) {
+        advice_print(c, "option set", args);
+    }
+    json_object_put(args);
     json_object_put(result);
     if (rc == 0 && (c->json || c->xml)) {
         rc = run_list(c);

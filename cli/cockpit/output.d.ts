@@ -81,6 +81,14 @@ interface BackupCancelled {
     cancelled: string;
 }
 
+interface BackupDirectory {
+    path: string;
+    newest: string | null;
+    /** Those of the cluster that have recovery points there. */
+    vms: number;
+    nodes: string[];
+}
+
 interface BackupHistory {
     vm: string;
     uuid: string;
@@ -88,6 +96,8 @@ interface BackupHistory {
     /** The original path of the VM's first disk. */
     disk?: string | null;
     cluster?: string;
+    /** The VM of this cluster that has the UUID. Absent if clusterd does not answer. */
+    cluster_vm?: string | null;
     keep_weekly?: number;
     keep_monthly?: number;
     verified_ms?: number;
@@ -98,6 +108,8 @@ interface BackupHistory {
 
 interface BackupList {
     backups: BackupHistory[];
+    /** They have made backups in the directory that this host does not see. */
+    other_nodes?: string[];
 }
 
 interface BackupMade {
@@ -114,6 +126,11 @@ interface BackupMade {
     warning?: string;
     damage?: string;
     deleted_ms: number[] | null;
+}
+
+interface BackupOverview {
+    vms: VmBackups[];
+    directories: BackupDirectory[];
 }
 
 interface BackupPlan {
@@ -156,6 +173,13 @@ interface BackupResults {
 interface BackupState {
     shortcomings: Shortcoming[];
     hint?: string;
+    /** The first that applies. */
+    state: "damaged" | "in-progress" | "failed" | "overdue" | "shortcomings" | "never" | "not-scheduled" | "ok";
+    /** Of the state. */
+    reason: string | null;
+    /** The newest recovery point in any directory. `last` is that in `to`. */
+    newest: string | null;
+    newest_in: string | null;
     /** These include the cluster's defaults. */
     schedule: string | null;
     /** These include the cluster's defaults. */
@@ -169,6 +193,10 @@ interface BackupState {
     error: string | null;
     damage?: string;
     request?: BackupRequest;
+    /** The backup that is queued or running. */
+    operation?: Operation;
+    /** The latest first. */
+    directories: VmBackupDirectory[];
 }
 
 interface BackupsHandedOver {
@@ -1681,6 +1709,7 @@ interface StoredRecoveryPoint {
     point: number;
     checksums: boolean;
     damaged?: boolean;
+    integrity: "verified" | "checksummed" | "unverified" | "suspect" | "damaged";
     images: string[];
     /** What the point adds. It also needs the files of all earlier points, and the index. */
     files: string[];
@@ -1837,6 +1866,22 @@ interface Vm {
     next: string | null;
     tied_to: string[] | null;
     tied_why: string | null;
+}
+
+/** How the VM's last backup to a directory has ended. */
+interface VmBackupDirectory {
+    path: string;
+    result: "done" | "failed" | "cancelled";
+    ended: string | null;
+    error: string | null;
+    newest: string | null;
+    /** Those that have added recovery points. */
+    nodes: string[];
+}
+
+interface VmBackups {
+    name: string;
+    backup: BackupState;
 }
 
 interface VmChanges {
@@ -2155,7 +2200,7 @@ interface CallForDocument {
     (...words: ["network", "vlan", "list", ...string[]]): Promise<Printed<VlanList>>;
     (...words: ["network", "vlan", "remove", ...string[]]): Promise<Printed<Removed>>;
     (...words: ["node", "drain", "--dry-run", ...string[]]): Promise<Printed<Plan>>;
-    (...words: ["vm", "backup", "--list", ...string[]]): Promise<Printed<RecoveryPointList>>;
+    (...words: ["vm", "backup", "--list", ...string[]]): Promise<Printed<RecoveryPointList | BackupOverview>>;
     (...words: ["vm", "backup", "--cancel", ...string[]]): Promise<Printed<BackupCancelled>>;
     (...words: ["vm", "backup", "--dry-run", ...string[]]): Promise<Printed<BackupPlan>>;
     (...words: ["vm", "backup", "--no-wait", ...string[]]): Promise<Printed<BackupRequested | BackupMade>>;

@@ -1,20 +1,25 @@
 #include "request/advice.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
 
 #include "common/cleanup.h"
 #include "common/dns_name.h"
 #include "common/net_disk.h"
+#include "common/process.h"
 #include "domain/needs.h"
 #include "output/output.h"
 #include "read_file.h"
 #include "request/client.h"
 
+#define EXAMINE_S    5
 #define VOLUME_FAILS "a host cannot connect to the volume"
 
 static void warn_if_name_needs_dns(const struct cli *c, const char *address, const char *consequence)
@@ -96,6 +101,54 @@ static void advise_on_network(const struct cli *c, struct json_object *args)
     }
 }
 
+enum directory_finding { DIRECTORY_USABLE, DIRECTORY_MISSING, DIRECTORY_ON_ROOT };
+
+static enum directory_finding examine_directory(const char *path)
+{
+    struct statx here, root;
+
+    if (statx(AT_FDCWD, path, 0, STATX_TYPE | STATX_MNT_ID, &here) < 0) {
+        return errno == ENOENT || errno == ENOTDIR ? DIRECTORY_MISSING : DIRECTORY_USABLE;
+    }
+    if (!S_ISDIR(here.stx_mode)) {
+        return DIRECTORY_MISSING;
+    }
+    return statx(AT_FDCWD, "/", 0, STATX_MNT_ID, &root) == 0 &&
+                   (here.stx_mask & root.stx_mask & STATX_MNT_ID) != 0 && here.stx_mnt_id == root.stx_mnt_id
+               ? DIRECTORY_ON_ROOT
+               : DIRECTORY_USABLE;
+}
+
+/* The directory is examined in a child process, because its server may hang. */
+static void advise_on_backup_directory(const struct cli *c, struct json_object *args)
+{
+    static char examined[PATH_MAX]; /* one warning is enough for all the VMs of a command */
+    const char *path = get_text(get_json(args, "set"), "backup_to");
+    pid_t pid;
+    int status;
+
+    if (path == NULL || path[0] != '/' || strcmp(path, examined) == 0) {
+        return;
+    }
+    (void)snprintf(examined, sizeof examined, "%s", path);
+    pid = fork();
+    if (pid == 0) {
+        (void)alarm(EXAMINE_S);
+        _exit(examine_directory(path));
+    }
+    status = pid > 0 ? process_wait(pid) : -1;
+    if (status > 0) {
+        cli_warn(
+            c,
+            "warning: the backup directory '%s' %s; backups fail until the backup storage is mounted there "
+            "on every node",
+            out_clean(path),
+            !WIFEXITED(status)                         ? "does not respond on this host"
+            : WEXITSTATUS(status) == DIRECTORY_MISSING ? "does not exist on this host"
+                                                       : "is on this host's root file system");
+    }
+}
+
 void advice_print(const struct cli *c, const char *command, struct json_object *args)
 {
     static const struct {
@@ -103,7 +156,9 @@ void advice_print(const struct cli *c, const char *command, struct json_object *
         void (*advise)(const struct cli *c, struct json_object *args);
     } rows[] = {{"fence add", advise_on_fence_device},
                 {"volume add", advise_on_volume},
-                {"network add", advise_on_network}};
+                {"network add", advise_on_network},
+                {"vm set", advise_on_backup_directory},
+                {"option set", advise_on_backup_directory}};
 
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         if (strcmp(command, rows[i].command) == 0) {

@@ -1,4 +1,5 @@
-/* advice.h - warns of what a new fence device, volume, network or copy of a VM needs from the hosts. */
+/* advice.h - warns of what a new fence device, volume, network, backup directory or copy of a VM needs from
+ * the hosts. */
 #ifndef CLI_REQUEST_ADVICE_H
 #define CLI_REQUEST_ADVICE_H
 

@@ -96,7 +96,7 @@ static void relay(struct pollfd *from, int to)
     }
 }
 
-/* Returns false after Ctrl-C. The end of the output is no sign, because a helper program may leave a process
+/* Returns false after Ctrl-C. The output may not end, because a helper program may leave a process
  * behind. */
 static bool relay_until_result(const int ends[CHANNELS])
 {

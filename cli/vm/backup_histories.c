@@ -1,5 +1,6 @@
 #include "vm/backup_histories.h"
 
+#include <glib.h>
 #include <stdio.h>
 
 #include "output/output.h"
@@ -7,6 +8,68 @@
 #include "replica/replica_runner.h"
 #include "request/client.h"
 #include "request/query.h"
+
+/* ---- what the cluster knows ---- */
+
+static void add_missing_names(struct json_object *list, struct json_object *names)
+{
+    for (size_t i = 0; i < out_length(names); i++) {
+        if (!list_has(list, text_at(names, i))) {
+            append_text(list, text_at(names, i));
+        }
+    }
+}
+
+/* Gives each of `backups`, which may be NULL, its "cluster_vm". Returns the other nodes that have made
+ * backups in `dir` which this host does not see. Returns NULL if clusterd does not answer. */
+static struct json_object *compare_with_cluster(struct cli *c, const char *dir, struct json_object *backups)
+{
+    g_autoptr(GHashTable) names = g_hash_table_new(g_str_hash, g_str_equal);
+    AUTO_JSON struct json_object *known = NULL;
+    struct json_object *vms, *nodes;
+    struct err ignored = ERR_INIT;
+
+    if (client_call(c, "backup directory", client_args("to", dir, NULL), &known, &ignored) != 0) {
+        return NULL;
+    }
+    vms = out_get(known, "vms");
+    for (size_t i = 0; i < out_length(vms); i++) {
+        struct json_object *vm = json_object_array_get_idx(vms, i);
+
+        g_hash_table_insert(names, (void *)(uintptr_t)get_text(vm, "uuid"), vm);
+    }
+    for (size_t i = 0; i < out_length(backups); i++) {
+        struct json_object *backup = json_object_array_get_idx(backups, i);
+        struct json_object *vm = g_hash_table_lookup(names, out_text(backup, "uuid"));
+
+        put_json(backup, "cluster_vm", json_object_get(out_get(vm, "name")));
+        if (vm != NULL) {
+            json_object_object_del(vm, "other_nodes");
+        }
+    }
+    nodes = json_object_new_array();
+    for (size_t i = 0; i < out_length(vms); i++) {
+        add_missing_names(nodes, out_get(json_object_array_get_idx(vms, i), "other_nodes"));
+    }
+    if (out_length(backups) == 0) {
+        add_missing_names(nodes, out_get(known, "other_nodes"));
+    }
+    return nodes;
+}
+
+int backup_histories_refuse_missing(struct cli *c, const char *dir, struct err *err)
+{
+    AUTO_JSON struct json_object *nodes = compare_with_cluster(c, dir, NULL);
+
+    if (out_length(nodes) > 0) {
+        err_hint(err,
+                 "its backups were made on %s; run the command there, or mount the directory on this node",
+                 out_join(nodes));
+    }
+    return cli_fail(c, err, NULL);
+}
+
+/* ---- the list ---- */
 
 static const char *describe_integrity(struct json_object *backup, struct json_object *point)
 {
@@ -25,6 +88,30 @@ static const char *describe_integrity(struct json_object *backup, struct json_ob
                                                                                            : "checksummed";
 }
 
+static void put_integrity(struct json_object *backup)
+{
+    struct json_object *points = out_get(backup, "points");
+
+    for (size_t i = 0; i < out_length(points); i++) {
+        struct json_object *point = json_object_array_get_idx(points, i);
+
+        put_text(point, "integrity", describe_integrity(backup, point));
+    }
+}
+
+static struct cli_text describe_vm(struct json_object *backup)
+{
+    const char *name = out_text(backup, "vm");
+
+    if (!json_object_object_get_ex(backup, "cluster_vm", NULL) ||
+        strcmp(name, out_text(backup, "cluster_vm")) == 0) {
+        return cli_format("%s", name);
+    }
+    return out_is_null(backup, "cluster_vm")
+               ? cli_format("%s (not in the cluster)", name)
+               : cli_format("%s (now %s)", name, out_text(backup, "cluster_vm"));
+}
+
 static void print_points(struct json_object *backups)
 {
     struct table *t = table_new(5);
@@ -40,10 +127,10 @@ static void print_points(struct json_object *backups)
         for (size_t k = 0; k < out_length(points); k++) {
             struct json_object *p = json_object_array_get_idx(points, k);
 
-            table_cell(t, "%s", out_text(o, "vm"));
+            table_cell(t, "%s", describe_vm(o).text);
             table_cell(t, "%s", arrival_format_recovery_point(o, p).text);
             table_cell(t, "%s", out_bool(p, "quiesced") ? "yes" : "no");
-            table_cell(t, "%s", describe_integrity(o, p));
+            table_cell(t, "%s", out_text(p, "integrity"));
             table_cell(t, "%s", out_join(out_get(p, "images")));
         }
     }
@@ -56,6 +143,9 @@ static size_t print_backups(struct cli *c, struct json_object *found)
     struct json_object *backups = out_get(found, "backups");
     size_t faulty = 0;
 
+    for (size_t i = 0; i < out_length(backups); i++) {
+        put_integrity(json_object_array_get_idx(backups, i));
+    }
     if (!output_document(c, found, NULL)) {
         print_points(backups);
         (void)fflush(stdout);
@@ -74,9 +164,15 @@ static size_t print_backups(struct cli *c, struct json_object *found)
     return faulty;
 }
 
-int backup_histories_list(struct cli *c, struct json_object *found)
+static int compare_backups(const void *a, const void *b)
 {
-    struct json_object *backups = out_get(found, "backups");
+    return g_strcmp0(get_text(*(struct json_object *const *)a, "folder"),
+                     get_text(*(struct json_object *const *)b, "folder"));
+}
+
+int backup_histories_list(struct cli *c, const char *dir, struct json_object *found)
+{
+    struct json_object *backups = out_get(found, "backups"), *nodes;
     size_t unreadable = 0;
 
     for (size_t i = 0; i < out_length(backups); i++) {
@@ -86,7 +182,18 @@ int backup_histories_list(struct cli *c, struct json_object *found)
         return cli_refuse(c, RC_IO, NULL, "cannot list the recovery points: %s",
                           out_text(json_object_array_get_idx(backups, 0), "error"));
     }
+    json_object_array_sort(backups, compare_backups);
+    nodes = compare_with_cluster(c, dir, backups);
+    if (nodes != NULL) {
+        put_json(found, "other_nodes", nodes);
+    }
     (void)print_backups(c, found);
+    if (out_length(nodes) > 0) {
+        cli_note(c,
+                 "note: backups that were made in '%s' on %s are missing here; to list them, run the command "
+                 "there",
+                 out_clean(dir), out_join(nodes));
+    }
     return 0;
 }
 

@@ -5,7 +5,9 @@
 
 #include "cli.h"
 
-int backup_histories_list(struct cli *c, struct json_object *found);
+/* Prints `err`, which says that this host has no backups in `dir`. Its hint names the nodes that have. */
+int backup_histories_refuse_missing(struct cli *c, const char *dir, struct err *err);
+int backup_histories_list(struct cli *c, const char *dir, struct json_object *found);
 int backup_histories_verify(struct cli *c, struct json_object *found);
 int backup_histories_hand_over(struct cli *c, struct json_object *backup, const char *vm_name);
 

@@ -1,7 +1,6 @@
 #include "vm/cluster_backup.h"
 
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -68,6 +67,70 @@ int cluster_backup_list(struct cli *c)
                        "list the recovery points");
 }
 
+static const char *when_or(struct json_object *o, const char *key, const char *otherwise)
+{
+    return out_is_null(o, key) ? otherwise : out_when(out_text(o, key));
+}
+
+static void print_vm_states(struct json_object *vms)
+{
+    static const char *const heads[] = {"VM", "STATE", "LAST BACKUP", "IN", "NEXT", "REASON"};
+    struct table *t = table_new(sizeof heads / sizeof *heads);
+
+    for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
+        table_cell(t, "%s", heads[i]);
+    }
+    for (size_t i = 0; i < out_length(vms); i++) {
+        struct json_object *vm = json_object_array_get_idx(vms, i), *backup = out_get(vm, "backup");
+
+        table_cell(t, "%s", out_text(vm, "name"));
+        table_cell(t, "%s", out_text(backup, "state"));
+        table_cell(t, "%s", when_or(backup, "newest", "-"));
+        table_cell(t, "%s", out_text(backup, "newest_in"));
+        table_cell(t, "%s", when_or(backup, "next", "-"));
+        table_cell(t, "%s", out_text(backup, "reason"));
+    }
+    table_print(t, 0);
+}
+
+static void print_directories(struct json_object *directories)
+{
+    struct table *t = table_new(4);
+
+    table_cell(t, "DIRECTORY");
+    table_cell(t, "VMS");
+    table_cell(t, "LAST BACKUP");
+    table_cell(t, "WRITTEN BY");
+    for (size_t i = 0; i < out_length(directories); i++) {
+        struct json_object *d = json_object_array_get_idx(directories, i);
+
+        table_cell(t, "%s", out_text(d, "path"));
+        table_cell(t, "%lld", (long long)out_int(d, "vms"));
+        table_cell(t, "%s", when_or(d, "newest", "-"));
+        table_cell(t, "%s", out_join(out_get(d, "nodes")));
+    }
+    table_print(t, 0);
+}
+
+static void print_overview(struct json_object *document)
+{
+    if (out_length(out_get(document, "vms")) > 0) {
+        print_vm_states(out_get(document, "vms"));
+        printf("\n");
+    }
+    if (out_length(out_get(document, "directories")) == 0) {
+        printf("no directory with backups is known\n");
+        return;
+    }
+    print_directories(out_get(document, "directories"));
+    printf("to list a directory, including the backups of removed VMs: clusterctl vm restore DIR --list\n");
+}
+
+int cluster_backup_list_all(struct cli *c)
+{
+    return query_print(c, "vm backup overview", NULL, "backup_overview", print_overview, "list the backups");
+}
+
 /* The node writes its progress to a file on a shared volume, because the journal is not meant for that. */
 static void print_progress(struct backup_wait *w, struct json_object *vm)
 {
@@ -93,9 +156,6 @@ static int cancel_and_fail(struct backup_wait *w, struct err *err)
     struct err ignored = ERR_INIT;
 
     (void)client_call(w->c, "vm backup", build_cancellation(w->c), &answer, &ignored);
-    if (client_was_interrupted()) {
-        return err_set(err, RC_FAILED, "the backup was cancelled");
-    }
     (void)err_set(err, RC_BUSY, "timed out waiting for node '%s' to begin the backup",
                   out_text(w->plan, "node"));
     err_hint(err,
@@ -153,7 +213,7 @@ static int poll_backup(struct backup_wait *w, int64_t begin_ms, struct json_obje
         w->until_ms = monotonic_ms() + begin_ms;
         print_progress(w, vm);
     }
-    return client_was_interrupted() || monotonic_ms() > w->until_ms ? cancel_and_fail(w, err) : 0;
+    return monotonic_ms() > w->until_ms ? cancel_and_fail(w, err) : 0;
 }
 
 static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begin_ms,
@@ -163,7 +223,6 @@ static int wait_for_backup(struct cli *c, struct json_object *plan, int64_t begi
     struct err err = ERR_INIT;
     int rc;
 
-    client_catch_signal(SIGINT);
     while ((rc = poll_backup(&w, begin_ms, result, &err)) == 0 && *result == NULL) {
         client_pause(c, POLL_MS);
     }
@@ -189,36 +248,56 @@ int cluster_backup_run(struct cli *c, struct json_object *plan, int64_t begin_ms
     return rc != 0 ? rc : wait_for_backup(c, plan, begin_ms, result);
 }
 
+static void print_summary(struct json_object *backup)
+{
+    struct json_object *operation = out_get(backup, "operation");
+
+    printf("  backup       last %s", when_or(backup, "newest", "never"));
+    if (operation != NULL && strcmp(out_text(operation, "state"), "running") == 0) {
+        printf(", in progress on node %s", out_text(operation, "node"));
+    } else if (operation != NULL) {
+        printf(", queued");
+    } else if (!out_is_null(backup, "next")) {
+        printf(", next %s", out_when(out_text(backup, "next")));
+    }
+    if (!out_is_null(backup, "to")) {
+        printf(", keeps at least %d", (int)out_int(backup, "keep_at_least"));
+    }
+    printf("%s", out_bool(backup, "overdue") ? " (overdue)" : "");
+    if (strcmp(out_text(backup, "state"), "failed") == 0) {
+        printf("; failed: %s", out_text(backup, "reason"));
+    }
+    printf("\n");
+}
+
+static void print_directory_result(struct json_object *backup, struct json_object *d)
+{
+    printf("  backup       %s: %s %s", out_text(d, "path"), out_text(d, "result"), when_or(d, "ended", ""));
+    if (strcmp(out_text(d, "result"), "done") != 0 && !out_is_null(d, "newest")) {
+        printf(", newest recovery point %s", out_when(out_text(d, "newest")));
+    }
+    if (!out_is_null(d, "error") && strcmp(out_text(d, "error"), out_text(backup, "reason")) != 0) {
+        printf("; %s", out_text(d, "error"));
+    }
+    printf("\n");
+}
+
 void cluster_backup_print_status(struct json_object *backup)
 {
-    struct json_object *request = out_get(backup, "request");
+    struct json_object *directories = out_get(backup, "directories");
     struct json_object *shortcomings = out_get(backup, "shortcomings");
 
-    if (!out_is_null(backup, "last") || !out_is_null(backup, "next")) {
-        printf("  backup       last %s",
-               out_is_null(backup, "last") ? "never" : out_when(out_text(backup, "last")));
-        if (!out_is_null(backup, "node")) {
-            printf(", in progress on node %s", out_text(backup, "node"));
-        } else if (!out_is_null(backup, "next")) {
-            printf(", next %s", out_when(out_text(backup, "next")));
-        }
-        if (!out_is_null(backup, "keep_at_least")) {
-            printf(", keeps at least %d", (int)out_int(backup, "keep_at_least"));
-        }
-        printf("%s%s%s\n", out_bool(backup, "overdue") ? " (overdue)" : "",
-               out_is_null(backup, "error") ? "" : "; failed: ",
-               out_is_null(backup, "error") ? "" : out_text(backup, "error"));
+    if (backup == NULL) {
+        return;
+    }
+    print_summary(backup);
+    for (size_t i = 0; i < out_length(directories); i++) {
+        print_directory_result(backup, json_object_array_get_idx(directories, i));
     }
     if (!out_is_null(backup, "damage")) {
         printf("  backup       %s\n", out_text(backup, "damage"));
     }
     for (size_t i = 0; i < out_length(shortcomings); i++) {
         printf("  backup       %s\n", out_text(json_object_array_get_idx(shortcomings, i), "text"));
-    }
-    if (request != NULL) {
-        printf("  backup       requested to %s: %s\n", out_text(request, "to"),
-               !out_bool(request, "finished")  ? "not finished"
-               : out_is_null(request, "error") ? "done"
-                                               : out_text(request, "error"));
     }
 }

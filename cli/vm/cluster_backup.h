@@ -6,13 +6,15 @@
 
 /*
  * Requests the backup that `plan`, the answer to `vm backup plan`, describes. Waits for it, and at most
- * `begin_ms` for it to begin. Ctrl-C cancels it. Returns 0, or the code of the printed error. *result is
- * owned by the caller; it is NULL with --no-wait.
+ * `begin_ms` for it to begin. Returns 0, or the code of the printed error. *result is owned by the caller; it
+ * is NULL with --no-wait.
  */
 int cluster_backup_run(struct cli *c, struct json_object *plan, int64_t begin_ms,
                        struct json_object **result);
 int cluster_backup_cancel(struct cli *c);
 int cluster_backup_list(struct cli *c);
+/* Lists the backup state of all VMs, and the known directories. */
+int cluster_backup_list_all(struct cli *c);
 /* Prints the member "backup" of `vm show`, which may be NULL. */
 void cluster_backup_print_status(struct json_object *backup);
 

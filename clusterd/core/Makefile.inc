@@ -202,6 +202,7 @@ libcore_a_SOURCES = \
 	clusterd/core/upgrade.c clusterd/core/upgrade.h \
 	clusterd/core/vm/backup.c clusterd/core/vm/backup.h \
 	clusterd/core/vm/backup_op.c clusterd/core/vm/backup_op.h \
+	clusterd/core/vm/backup_result.c clusterd/core/vm/backup_result.h \
 	clusterd/core/vm/backup_settings.c \
 	clusterd/core/vm/blocker.c clusterd/core/vm/blocker.h \
 	clusterd/core/vm/condition.c clusterd/core/vm/condition.h \

@@ -1,6 +1,7 @@
 /* state_edit.c - adds objects to the cluster state, and removes them. */
 #include "core/volume/default_volume.h"
 #include "core/state_edit.h"
+#include "core/vm/backup_result.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -155,6 +156,7 @@ void state_remove_vm(struct state *s, struct vm *vm)
     state_unrule_vm(s, vm);
     order_forget(s, vm->name);
     state_account_gone(s, vm);
+    backup_results_keep_directories(s, vm);
     vm_free(vm);
 }
 

@@ -19,7 +19,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_alert.c \
 	clusterd/service/serve_arrival.c \
 	clusterd/service/serve_backup.c clusterd/service/view_backup.c clusterd/service/backup.h \
-	clusterd/service/view_backup_op.c \
+	clusterd/service/view_backup_op.c clusterd/service/view_backup_directories.c \
 	clusterd/service/serve_cluster.c \
 	clusterd/service/serve_console.c \
 	clusterd/service/serve_disks.c \

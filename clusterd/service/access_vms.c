@@ -6,8 +6,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
-#include "core/vm/backup.h"
-#include "core/vm/backup_op.h"
+#include "service/backup.h"
 #include "service/plan.h"
 
 /* ---- VMs that could move because of another ---- */
@@ -152,10 +151,13 @@ static int require_own_request(struct call *c, const char *by)
 
 static int check_backup(struct call *c)
 {
-    const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
-    bool cancels = arg_flag(c, "cancel") && vm != NULL && backup_open_request(vm) != NULL;
+    const struct vm *vm = arg_flag(c, "cancel") ? state_vm(c->view.s, arg_text(c, "vm")) : NULL;
+    const struct backup_op *op = vm != NULL ? backup_to_cancel(c->view.s, vm->name) : NULL;
 
-    return cancels ? require_own_request(c, vm->backup.request->by) : 0;
+    if (vm != NULL && backup_open_request(vm) != NULL) { /* LEGACY: one from 1.0.0 has no operation */
+        return require_own_request(c, vm->backup.request->by);
+    }
+    return op != NULL ? require_own_request(c, op->by) : 0;
 }
 
 static int check_cancellation(struct call *c)

@@ -17,11 +17,41 @@ int64_t backup_attempt_time(const struct state *s, const struct vm *vm, int64_t 
  * this node. */
 bool backup_is_overdue(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms);
 
+/* A VM's state is the first of these that applies. */
+enum backup_state {
+    BACKUP_DAMAGED,
+    BACKUP_IN_PROGRESS,
+    BACKUP_FAILED, /* the last attempt, or the last scheduled one */
+    BACKUP_OVERDUE,
+    BACKUP_SHORTCOMINGS,
+    BACKUP_NEVER,
+    BACKUP_NOT_SCHEDULED,
+    BACKUP_OK,
+    BACKUP_STATES
+};
+
+/* What all views say about a VM's backups. */
+struct backup_summary {
+    enum backup_state state;
+    bool applies[BACKUP_STATES];
+    bool has_schedule_failed;
+    bool is_known;                  /* the VM has a backup directory, or a backup was attempted */
+    char reason[SHORTCOMINGS_SIZE]; /* of the state, or empty */
+    int64_t newest_ms;              /* of the newest recovery point in any directory; 0: there is none */
+    char newest_in[PATH_SIZE];
+    const struct backup_op *op; /* the one in progress, or NULL */
+};
+
+void backup_summarize(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms,
+                      struct backup_summary *out);
+const char *backup_state_key(enum backup_state state);
 /* Whether the last scheduled backup succeeded without open shortcomings, and the next is not overdue. */
 bool backup_is_good(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms);
 
-/* The member "backup" of `vm show`, or NULL if the VM has neither a directory nor a request. */
+/* The member "backup" of `vm show`, or NULL if nothing is known. */
 struct json_object *view_backup(const struct view *v, const struct vm *vm);
+/* The answer to `vm backup --list` without a VM. */
+struct json_object *view_backup_overview(const struct view *v);
 void view_backup_problems(const struct view *v, struct problems *list);
 /* Converts a list of recovery points (core/vm/backup.h), which may be NULL. */
 struct json_object *view_backup_points(const char *list);
@@ -41,6 +71,8 @@ struct json_object *view_backup_writers(const struct view *v, const char *direct
 void backup_put_writer(const struct view *v, const struct vm *vm, struct json_object *answer);
 /* Adds the member "backups" to the answer to `replica work` (agents/backup/runner.h). */
 void backup_put_work(const struct view *v, struct json_object *answer);
+/* Returns the manual backup that `vm backup --cancel` ends, or NULL. */
+const struct backup_op *backup_to_cancel(const struct state *s, const char *vm_name);
 #define BACKUP_CHECK_S 10
 /* The daemon calls this every BACKUP_CHECK_S. It does not rely on the replication service, which may be the
  * cause. */

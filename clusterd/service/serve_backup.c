@@ -255,9 +255,9 @@ static int fill_details(struct call *c)
     static const struct {
         const char *key;
         int (*fill)(struct call *c, const char *key);
-    } details[] = {{"warning", fill_word},    {"damage", fill_word},    {"list", fill_word},
-                   {"deleted", fill_word},    {"percent", fill_number}, {"local", fill_flag},
-                   {"by_operator", fill_flag}};
+    } details[] = {{"warning", fill_word},     {"damage", fill_word},    {"list", fill_word},
+                   {"deleted", fill_word},     {"percent", fill_number}, {"local", fill_flag},
+                   {"by_operator", fill_flag}, {"refused", fill_flag}};
 
     for (size_t i = 0; i < sizeof details / sizeof *details; i++) {
         int rc = details[i].fill(c, details[i].key);
@@ -276,6 +276,9 @@ static int handle_backup_report(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
+    if (arg_flag(c, "refused") && c->view.s->level < BACKUP_RESULTS_LEVEL) {
+        return err_set(c->err, RC_REFUSED, "refused backups are recorded only after all nodes are upgraded");
+    }
     c->event.id = arg_number(c, "id", 0);
     rc = rc != 0 ? rc : fill_word(c, "state");
     rc = rc != 0 ? rc : fill_directory(c);
@@ -314,10 +317,21 @@ static int fill_count(struct call *c)
     return fill_number(c, "keep");
 }
 
+const struct backup_op *backup_to_cancel(const struct state *s, const char *vm_name)
+{
+    const struct vm *vm = state_vm(s, vm_name);
+    const struct backup_op *op = vm != NULL ? backup_op_unfinished(s, vm) : NULL;
+
+    return op != NULL && op != vm->backup.op[BACKUP_SCHEDULED] ? op : NULL;
+}
+
 static int handle_vm_backup(struct call *c, struct json_object **result)
 {
+    const struct backup_op *op =
+        arg_flag(c, "cancel") ? backup_to_cancel(c->view.s, arg_text(c, "vm")) : NULL;
     int rc = check_backup_arguments(c);
 
+    c->event.id = op != NULL ? op->id : 0;
     rc = rc != 0 ? rc : fill_subject(c, result);
     rc = rc != 0 ? rc : fill_directory(c);
     rc = rc != 0 ? rc : fill_count(c);
@@ -381,6 +395,18 @@ static int handle_backup_points(struct call *c, struct json_object **result)
     return 0;
 }
 
+static int handle_backup_overview(struct call *c, struct json_object **result)
+{
+    *result = view_backup_overview(&c->view);
+    return 0;
+}
+
+static int handle_backup_writers(struct call *c, struct json_object **result)
+{
+    *result = view_backup_writers(&c->view, arg_text(c, "to"));
+    return 0;
+}
+
 static int handle_backup_writer(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm_by_uuid(c->view.s, arg_text(c, "uuid"));
@@ -396,6 +422,8 @@ static int handle_backup_writer(struct call *c, struct json_object **result)
 
 const struct handler backup_handlers[] = {
     {"vm backup points", EV_NONE, handle_backup_points},
+    {"vm backup overview", EV_NONE, handle_backup_overview},
+    {"backup directory", EV_NONE, handle_backup_writers},
     {"backup writer", EV_NONE, handle_backup_writer},
     {"vm backup", EV_CMD_VM_BACKUP, handle_vm_backup},
     {"vm backup plan", EV_NONE, handle_backup_plan},

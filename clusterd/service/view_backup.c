@@ -148,10 +148,84 @@ bool backup_is_overdue(const struct state *s, const struct vm *vm, uint32_t self
            is_late_in_every_zone(&t, &schedule, limit_ms);
 }
 
+/* ---- the summary ---- */
+
+const char *backup_state_key(enum backup_state state)
+{
+    static const char *const keys[BACKUP_STATES] = {
+        [BACKUP_DAMAGED] = "damaged",
+        [BACKUP_IN_PROGRESS] = "in-progress",
+        [BACKUP_FAILED] = "failed",
+        [BACKUP_OVERDUE] = "overdue",
+        [BACKUP_SHORTCOMINGS] = "shortcomings",
+        [BACKUP_NEVER] = "never",
+        [BACKUP_NOT_SCHEDULED] = "not-scheduled",
+        [BACKUP_OK] = "ok",
+    };
+
+    return keys[state];
+}
+
+/* Returns the error of the last attempt that was not cancelled, or NULL. */
+static const char *find_last_error(const struct backup_result *results, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        if (results[i].state != OPS_CANCELLED) {
+            return results[i].state == OPS_FAILED ? results[i].error : NULL;
+        }
+    }
+    return NULL;
+}
+
+static void find_newest_point(const struct backup_result *results, unsigned n, struct backup_summary *out)
+{
+    for (unsigned i = 0; i < n; i++) {
+        if (results[i].point_ms > out->newest_ms) {
+            out->newest_ms = results[i].point_ms;
+            text_copy(out->newest_in, sizeof out->newest_in, results[i].directory);
+        }
+    }
+}
+
+void backup_summarize(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms,
+                      struct backup_summary *out)
+{
+    const struct vm_backup *b = &vm->backup;
+    struct backup_result results[BACKUP_RESULTS_KEPT];
+    unsigned n = backup_results_get(s, vm, results);
+    const char *error = find_last_error(results, n);
+
+    *out =
+        (struct backup_summary){.op = backup_op_unfinished(s, vm), .has_schedule_failed = b->failed_ms != 0};
+    out->is_known = n > 0 || out->op != NULL || b->request != NULL || backup_directory(s, vm)[0] != '\0';
+    find_newest_point(results, n, out);
+    out->applies[BACKUP_DAMAGED] = b->damage[0] != '\0';
+    out->applies[BACKUP_IN_PROGRESS] = out->op != NULL;
+    out->applies[BACKUP_FAILED] = error != NULL || out->has_schedule_failed;
+    out->applies[BACKUP_OVERDUE] = backup_is_overdue(s, vm, self, now_ms);
+    out->applies[BACKUP_SHORTCOMINGS] = shortcomings_any_open(b->shortcomings, vm->set.accept_shortcomings);
+    out->applies[BACKUP_NEVER] = out->newest_ms == 0;
+    out->applies[BACKUP_NOT_SCHEDULED] = backup_schedule_text(s, vm)[0] == '\0';
+    out->applies[BACKUP_OK] = true;
+    while (!out->applies[out->state]) {
+        out->state++;
+    }
+    if (out->state == BACKUP_DAMAGED) {
+        text_copy(out->reason, sizeof out->reason, b->damage);
+    } else if (out->state == BACKUP_FAILED) {
+        text_copy(out->reason, sizeof out->reason, error != NULL ? error : b->error);
+    } else if (out->state == BACKUP_SHORTCOMINGS) {
+        shortcomings_describe(b->shortcomings, vm->set.accept_shortcomings, out->reason);
+    }
+}
+
 bool backup_is_good(const struct state *s, const struct vm *vm, uint32_t self, int64_t now_ms)
 {
-    return vm->backup.failed_ms == 0 && !backup_is_overdue(s, vm, self, now_ms) &&
-           !shortcomings_any_open(vm->backup.shortcomings, vm->set.accept_shortcomings);
+    struct backup_summary summary;
+
+    backup_summarize(s, vm, self, now_ms, &summary);
+    return !summary.has_schedule_failed && !summary.applies[BACKUP_OVERDUE] &&
+           !summary.applies[BACKUP_SHORTCOMINGS];
 }
 
 /* ---- documents ---- */
@@ -202,37 +276,70 @@ static struct json_object *view_backup_request(const struct vm *vm)
     return o;
 }
 
-struct json_object *view_backup(const struct view *v, const struct vm *vm)
+static struct json_object *view_summary(const struct view *v, const struct vm *vm,
+                                        const struct backup_summary *summary)
 {
     const struct vm_backup *b = &vm->backup;
-    struct json_object *o;
+    struct json_object *o = json_object_new_object();
 
-    if (backup_directory(v->s, vm)[0] == '\0' && b->request == NULL) {
-        return NULL;
-    }
-    o = json_object_new_object();
+    view_put_text(o, "state", backup_state_key(summary->state));
+    view_put_text(o, "reason", summary->reason);
+    view_put_time(o, "newest", summary->newest_ms);
+    view_put_text(o, "newest_in", summary->newest_in);
     view_put_text(o, "schedule", backup_schedule_text(v->s, vm));
     view_put_text(o, "to", backup_directory(v->s, vm));
     view_put_int(o, "keep_at_least", backup_least_points(v->s, vm));
     view_put_time(o, "last", b->done_ms);
     view_put_time(o, "next", backup_attempt_time(v->s, vm, realtime_ms()));
     view_put(o, "node", view_node_name(v, backup_running_on(v->s, vm)));
-    view_put_bool(o, "overdue", backup_is_overdue(v->s, vm, v->world.self, realtime_ms()));
+    view_put_bool(o, "overdue", summary->applies[BACKUP_OVERDUE]);
     view_put_text(o, "error", b->error);
     put_text(o, "damage", b->damage[0] != '\0' ? b->damage : NULL);
     shortcomings_put_json(o, b->shortcomings, vm->set.accept_shortcomings, vm->name);
     if (b->request != NULL) {
         view_put(o, "request", view_backup_request(vm));
     }
+    if (summary->op != NULL) {
+        view_put(o, "operation", view_backup_op(v, vm, summary->op));
+    }
+    view_put(o, "directories", view_backup_results(v, vm));
     return o;
 }
 
-static void report_backup_problem(const struct vm *vm, struct problems *list)
+struct json_object *view_backup(const struct view *v, const struct vm *vm)
+{
+    struct backup_summary summary;
+
+    backup_summarize(v->s, vm, v->world.self, realtime_ms(), &summary);
+    return summary.is_known ? view_summary(v, vm, &summary) : NULL;
+}
+
+struct json_object *view_backup_overview(const struct view *v)
+{
+    struct json_object *answer = json_object_new_object(), *vms = put_list(answer, "vms");
+
+    for (unsigned i = 0; i < v->s->vms; i++) {
+        struct json_object *o = json_object_new_object();
+        struct backup_summary summary;
+
+        backup_summarize(v->s, v->s->vm[i], v->world.self, realtime_ms(), &summary);
+        view_put_text(o, "name", v->s->vm[i]->name);
+        view_put(o, "backup", view_summary(v, v->s->vm[i], &summary));
+        append_json(vms, o);
+    }
+    view_put(answer, "directories", view_backup_directories(v));
+    return answer;
+}
+
+/* ---- problems ---- */
+
+static void report_backup_problem(const struct vm *vm, const struct backup_summary *summary,
+                                  struct problems *list)
 {
     char hint[TEXT_SIZE], last[32] = "";
-    bool has_one = view_local_time(vm->backup.done_ms, last);
+    bool has_one = view_local_time(summary->newest_ms, last);
 
-    if (vm->backup.failed_ms != 0) {
+    if (summary->has_schedule_failed) {
         text_format(hint, sizeof hint,
                     "the backup is retried automatically; to retry now: clusterctl vm backup %s", vm->name);
         view_put_problem(list, PROBLEM_BACKUP_FAILED, vm->name, hint,
@@ -311,10 +418,11 @@ void view_backup_problems(const struct view *v, struct problems *list)
     report_shortcomings(v, PROBLEM_REPLICA_SHORTCOMING, "replica", list);
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
+        struct backup_summary summary;
 
-        if ((vm->backup.failed_ms != 0 || backup_is_overdue(v->s, vm, v->world.self, now_ms)) &&
-            ++n <= VM_PROBLEMS_MAX) {
-            report_backup_problem(vm, list);
+        backup_summarize(v->s, vm, v->world.self, now_ms, &summary);
+        if ((summary.has_schedule_failed || summary.applies[BACKUP_OVERDUE]) && ++n <= VM_PROBLEMS_MAX) {
+            report_backup_problem(vm, &summary, list);
         }
     }
     if (n > VM_PROBLEMS_MAX) {

@@ -48,6 +48,7 @@ static const struct right {
     {"site list", ACCESS_VIEW, ""},
     {"status", ACCESS_VIEW, ""},
     {"status news", ACCESS_VIEW, "after"},
+    {"vm backup overview", ACCESS_VIEW, ""},
     {"vm list", ACCESS_VIEW, "node only=down|dependent|templates"},
     {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep reuse limit ignore_uplink mode=live|quick"},
     {"vm show", ACCESS_VIEW, "vm brief"},

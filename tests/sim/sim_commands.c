@@ -96,11 +96,12 @@ static void op_backup(struct event *e, const struct vm *vm)
 
     if (r == NULL) {
         e->kind = EV_CMD_VM_BACKUP;
-        event_put(e, "dir", "/backups");
+        event_putf(e, "dir", "/backups%u", (unsigned)(vm->changed % (2 * BACKUP_RESULTS_KEPT)));
         return;
     }
     e->kind = EV_CMD_BACKUP_REPORT;
     e->id = r->id;
+    event_put(e, "dir", r->to);
     event_put(e, "state", chance(500) ? "running" : chance(500) ? "done" : "failed");
 }
 

@@ -14,6 +14,7 @@
 #include "core/core.h"
 #include "core/fence/fence.h"
 #include "core/state_edit.h"
+#include "core/vm/backup_result.h"
 
 #define UUID "00000000-0000-0000-0000-000000000001"
 
@@ -519,6 +520,12 @@ static void the_digest_covers_every_field(void **unused)
          END(struct backup_request, to), END(struct backup_request, error),
          END(struct backup_request, folder), GAP(struct backup_request, folder, time_ms),
          TAIL(struct backup_request, copied));
+    vm->backup.result = calloc(1, sizeof *vm->backup.result);
+    vm->backup.results = s->former_backup_count = 1;
+    FILL(vm->backup.result->directory), FILL(vm->backup.result->error), FILL(s->former_backups[0].directory);
+    FLIP(s, vm->backup.result, struct backup_result, END(struct backup_result, directory),
+         END(struct backup_result, error), TAIL(struct backup_result, state));
+    FLIP(s, s->former_backups, struct former_backups, END(struct former_backups, directory));
     FILL(vm->next->left);
     FLIP(s, vm->next, struct vm_next, FIELD(struct vm_next, xml), GAP(struct vm_next, cpus, based_on),
          END(struct vm_next, left), TAIL(struct vm_next, after));
@@ -754,6 +761,94 @@ static bool raises_level(struct state *s)
     }
     decisions_fini(&d);
     return raises;
+}
+
+/* Plays a requested backup of web1 that ends in this state. */
+static void back_up(struct state *s, const char *directory, const char *state)
+{
+    struct event e;
+
+    event_init(&e, EV_CMD_VM_BACKUP);
+    snprintf(e.subject, sizeof e.subject, "web1");
+    event_put(&e, "dir", directory);
+    assert_int_equal(fact(s, &e, 1).rc, 0);
+    event_init(&e, EV_CMD_BACKUP_REPORT);
+    snprintf(e.subject, sizeof e.subject, "web1");
+    e.id = s->index;
+    e.time_ms = (int64_t)s->index;
+    event_put(&e, "dir", directory);
+    event_put(&e, "state", state);
+    event_putf(&e, "time_ms", "%d", (int)s->index);
+    assert_int_equal(fact(s, &e, 2).rc, 0);
+}
+
+static void back_up_to_many(struct state *s, const char *prefix, unsigned n, const char *state)
+{
+    for (unsigned i = 0; i < n; i++) {
+        char directory[32];
+
+        snprintf(directory, sizeof directory, "%s%u", prefix, i);
+        back_up(s, directory, state);
+    }
+}
+
+static void backup_directories_are_bounded_and_survive_in_a_snapshot(void **unused)
+{
+    struct state *s = cluster(), *back;
+    const struct vm_backup *b = &state_vm(s, "web1")->backup;
+    struct buf bytes = BUF_INIT;
+
+    (void)unused;
+    back_up(s, "/real/", "done");
+    back_up(s, "/real", "failed");
+    assert_int_equal(b->results, 1);
+    assert_true(b->result[0].state == OPS_FAILED && b->result[0].point_ms != 0);
+    back_up_to_many(s, "/typo", 2 * BACKUP_RESULTS_KEPT, "failed");
+    assert_int_equal(b->results, BACKUP_RESULTS_KEPT);
+    assert_string_equal(b->result[BACKUP_RESULTS_KEPT - 1].directory, "/real");
+    assert_int_equal(s->former_backup_count, 0);
+
+    back_up_to_many(s, "/a", BACKUP_RESULTS_KEPT, "done");
+    assert_int_equal(s->former_backup_count, 1);
+    assert_string_equal(s->former_backups[0].directory, "/real");
+    assert_int_equal(s->former_backups[0].nodes, NODE_BIT(2));
+    back_up_to_many(s, "/b", FORMER_BACKUPS_KEPT, "done");
+    assert_int_equal(s->former_backup_count, FORMER_BACKUPS_KEPT);
+    assert_string_equal(s->former_backups[FORMER_BACKUPS_KEPT - 1].directory, "/a0");
+
+    state_encode(s, &bytes);
+    back = state_decode(bytes.data, bytes.len, NULL);
+    assert_non_null(back);
+    assert_true(hash_eq(state_digest(s), state_digest(back)));
+    buf_fini(&bytes);
+    state_free(back);
+    state_free(s);
+}
+
+static void backups_from_before_an_upgrade_stay_known(void **unused)
+{
+    struct state *s = cluster();
+    struct backup_result before[BACKUP_RESULTS_KEPT], after[BACKUP_RESULTS_KEPT];
+    struct applied out;
+    struct event e;
+
+    (void)unused;
+    s->level = BACKUP_RESULTS_LEVEL - 1;
+    snprintf(s->opt.backup_to, sizeof s->opt.backup_to, "/regular");
+    back_up(s, "/regular", "done");
+    back_up(s, "/manual", "done");
+    assert_int_equal(state_vm(s, "web1")->backup.results, 0);
+    assert_int_equal(backup_results_get(s, state_vm(s, "web1"), before), 2);
+    event_init(&e, EV_LEVEL);
+    e.num = BACKUP_RESULTS_LEVEL;
+    core_apply(s, &e, s->term, s->index + 1, &out);
+    assert_int_equal(out.rc, 0);
+    assert_int_equal(backup_results_get(s, state_vm(s, "web1"), after), 2);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_string_equal(after[i].directory, i == 0 ? "/manual" : "/regular");
+        assert_true(after[i].point_ms != 0 && after[i].point_ms == before[i].point_ms);
+    }
+    state_free(s);
 }
 
 /* A13: until all hosts have passed their checks, one may have to be downgraded. */
@@ -1159,6 +1254,8 @@ int main(void)
         cmocka_unit_test(alerts_survive_in_a_snapshot),
         cmocka_unit_test(roles_survive_in_a_snapshot),
         cmocka_unit_test(notices_are_bounded),
+        cmocka_unit_test(backup_directories_are_bounded_and_survive_in_a_snapshot),
+        cmocka_unit_test(backups_from_before_an_upgrade_stay_known),
         cmocka_unit_test(copies_have_new_names),
         cmocka_unit_test(what_is_refused_by_level_and_pause),
         cmocka_unit_test(the_level_rises_only_after_an_update),

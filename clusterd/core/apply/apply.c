@@ -11,6 +11,7 @@
 #include "core/guest/guest.h"
 #include "core/guest/mtu.h"
 #include "core/node/hung_libvirt.h"
+#include "core/vm/backup_result.h"
 #include "core/vm/blocker.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
@@ -173,7 +174,8 @@ int level_raise(struct apply *a, unsigned level)
     state_encode(a->s, &b);
     as_written = b.failed ? NULL : state_decode(b.data, b.len, NULL);
     buf_fini(&b);
-    if (as_written == NULL) {
+    if (as_written == NULL || !backup_results_adopt(as_written, level)) {
+        state_free(as_written);
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     old = *a->s;

@@ -7,6 +7,7 @@
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/vm/backup_op.h"
+#include "core/vm/backup_result.h"
 
 /* A backup counts against parallel_backups for this long, so a node that never reports blocks no others. */
 #define SLOT_MS   (INT64_C(6) * 3600000)
@@ -39,6 +40,12 @@ static bool has_flag(const struct apply *a, const char *key)
 
 /* ---- `vm backup` ---- */
 
+static int cancel_op(struct apply *a, struct vm *vm, struct backup_op *o)
+{
+    backup_op_finish(a, o, OPS_CANCELLED, CANCELLED);
+    return o != NULL ? backup_result_record(a, vm, o->directory, OPS_CANCELLED, NULL) : 0;
+}
+
 static int cancel_request(struct apply *a, struct vm *vm)
 {
     if (backup_open_request(vm) == NULL) {
@@ -46,8 +53,7 @@ static int cancel_request(struct apply *a, struct vm *vm)
     }
     vm->backup.request->finished = true;
     text_copy(vm->backup.request->error, sizeof vm->backup.request->error, CANCELLED);
-    backup_op_finish(a, vm->backup.op[BACKUP_REQUESTED], OPS_CANCELLED, CANCELLED);
-    return 0;
+    return cancel_op(a, vm, vm->backup.op[BACKUP_REQUESTED]);
 }
 
 static bool is_unfinished(const struct backup_op *o, uint64_t id)
@@ -64,15 +70,13 @@ static int cancel_by_id(struct apply *a, struct vm *vm)
         return cancel_request(a, vm);
     }
     if (is_unfinished(b->op[BACKUP_LOCAL], a->e->id)) {
-        backup_op_finish(a, b->op[BACKUP_LOCAL], OPS_CANCELLED, CANCELLED);
-        return 0;
+        return cancel_op(a, vm, b->op[BACKUP_LOCAL]);
     }
     if (!is_unfinished(b->op[BACKUP_SCHEDULED], a->e->id)) {
         return reject(a, RC_REFUSED, "operation %llu has already finished", (unsigned long long)a->e->id);
     }
-    backup_op_finish(a, b->op[BACKUP_SCHEDULED], OPS_CANCELLED, CANCELLED);
     b->skipped_ms = a->e->time_ms;
-    return 0;
+    return cancel_op(a, vm, b->op[BACKUP_SCHEDULED]);
 }
 
 static int record_request(struct apply *a, struct vm *vm, const char *to)
@@ -82,7 +86,7 @@ static int record_request(struct apply *a, struct vm *vm, const char *to)
     struct backup_request *r;
 
     if ((is_backup_to && backup_check_count(a, &vm->set, keep) != 0) ||
-        backup_op_begin(a, vm, BACKUP_REQUESTED) != 0) {
+        backup_op_begin(a, vm, BACKUP_REQUESTED, to) != 0) {
         return a->out->rc;
     }
     r = calloc(1, sizeof *r);
@@ -237,6 +241,40 @@ static void record_result(struct apply *a, struct vm *vm, const char *error)
     }
 }
 
+static const char *describe_failure(const struct apply *a, const char *reason, char out[TEXT_SIZE])
+{
+    text_format(out, TEXT_SIZE, "on node '%s': %s", a->s->node[a->e->origin].name,
+                reason != NULL ? reason : NO_REASON(a->s));
+    return out;
+}
+
+/* Whether a backup by clusterctl has failed before it began. */
+static bool is_refusal(const struct apply *a)
+{
+    return a->s->level >= BACKUP_RESULTS_LEVEL && has_flag(a, "refused");
+}
+
+/* A cancelled backup may still add its recovery point, but it does not fail. Nobody continues an interrupted
+ * backup by clusterctl. */
+static int record_in_directory(struct apply *a, struct vm *vm, const char *state)
+{
+    const struct backup_op *o = backup_op_of_report(a->e, vm);
+    const char *directory = event_get(a->e, "dir");
+    char error[TEXT_SIZE];
+
+    if (strcmp(state, "done") == 0) {
+        return backup_result_record(a, vm, directory, OPS_DONE, NULL);
+    }
+    if (strcmp(state, "failed") == 0 && (o != NULL || is_refusal(a))) {
+        return backup_result_record(a, vm, directory, OPS_FAILED, describe_failure(a, a->e->text, error));
+    }
+    if (strcmp(state, "interrupted") == 0 && o != NULL && o == vm->backup.op[BACKUP_LOCAL]) {
+        return backup_result_record(a, vm, o->directory, OPS_FAILED,
+                                    describe_failure(a, "the backup was interrupted", error));
+    }
+    return 0;
+}
+
 int cmd_backup_report(struct apply *a)
 {
     struct vm *vm = require_vm(a);
@@ -247,6 +285,12 @@ int cmd_backup_report(struct apply *a)
         return a->out->rc;
     }
     state = state != NULL ? state : "";
+    if (record_in_directory(a, vm, state) != 0) {
+        return a->out->rc;
+    }
+    if (is_refusal(a)) {
+        return 0;
+    }
     if (has_flag(a, "local") || has_flag(a, "percent")) {
         return backup_op_apply_report(a, vm, state);
     }
@@ -273,9 +317,7 @@ int cmd_backup_report(struct apply *a)
         }
         record_result(a, vm, NULL);
     } else if (strcmp(state, "failed") == 0) {
-        text_format(error, sizeof error, "on node '%s': %s", a->s->node[a->e->origin].name,
-                    a->e->text != NULL ? a->e->text : NO_REASON(a->s));
-        record_result(a, vm, error);
+        record_result(a, vm, describe_failure(a, a->e->text, error));
     }
     vm->backup.node = vm->backup.node == a->e->origin ? 0 : vm->backup.node; /* also if "interrupted" */
     return backup_op_apply_report(a, vm, state);

@@ -5,8 +5,9 @@
 
 #include "core/op/op.h"
 #include "core/vm/backup.h"
+#include "core/vm/backup_result.h"
 
-int backup_op_begin(struct apply *a, struct vm *vm, enum backup_origin origin)
+int backup_op_begin(struct apply *a, struct vm *vm, enum backup_origin origin, const char *directory)
 {
     struct backup_op *o;
 
@@ -20,6 +21,9 @@ int backup_op_begin(struct apply *a, struct vm *vm, enum backup_origin origin)
     o->id = a->index;
     o->started_ms = a->e->time_ms;
     text_copy(o->by, sizeof o->by, origin == BACKUP_SCHEDULED ? "" : a->e->by);
+    if (a->s->level >= BACKUP_RESULTS_LEVEL && directory != NULL && strlen(directory) < PATH_SIZE) {
+        text_copy(o->directory, sizeof o->directory, directory);
+    }
     free(vm->backup.op[origin]);
     vm->backup.op[origin] = o;
     return 0;
@@ -42,6 +46,20 @@ static enum backup_origin origin_of_report(const struct event *e)
     return e->id != 0 ? BACKUP_REQUESTED : BACKUP_SCHEDULED;
 }
 
+static struct backup_op *find_unfinished(const struct event *e, const struct vm *vm)
+{
+    struct backup_op *o = vm->backup.op[origin_of_report(e)];
+
+    return o != NULL && o->state < OPS_DONE && (e->id == 0 || e->id == o->id) ? o : NULL;
+}
+
+struct backup_op *backup_op_of_report(const struct event *e, const struct vm *vm)
+{
+    struct backup_op *o = find_unfinished(e, vm);
+
+    return o != NULL && (origin_of_report(e) == BACKUP_REQUESTED || e->origin == o->node) ? o : NULL;
+}
+
 int backup_op_apply_report(struct apply *a, struct vm *vm, const char *state)
 {
     enum backup_origin origin = origin_of_report(a->e);
@@ -49,12 +67,11 @@ int backup_op_apply_report(struct apply *a, struct vm *vm, const char *state)
     uint64_t percent = event_get_u64(a->e, "percent", 0);
     struct backup_op *o;
 
-    if (begins && !is_requested && backup_op_begin(a, vm, origin) != 0) {
+    if (begins && !is_requested && backup_op_begin(a, vm, origin, event_get(a->e, "dir")) != 0) {
         return a->out->rc;
     }
-    o = vm->backup.op[origin];
-    if (o == NULL || o->state >= OPS_DONE || (a->e->id != 0 && a->e->id != o->id) ||
-        (!begins && !is_requested && a->e->origin != o->node)) {
+    o = begins ? find_unfinished(a->e, vm) : backup_op_of_report(a->e, vm);
+    if (o == NULL) {
         return 0;
     }
     if (begins) {
@@ -82,6 +99,20 @@ const struct backup_op *backup_op_find(const struct state *s, uint64_t id, const
                 *vm = s->vm[i];
                 return o;
             }
+        }
+    }
+    return NULL;
+}
+
+const struct backup_op *backup_op_unfinished(const struct state *s, const struct vm *vm)
+{
+    static const enum backup_origin order[] = {BACKUP_REQUESTED, BACKUP_LOCAL, BACKUP_SCHEDULED};
+
+    for (unsigned i = 0; i < BACKUP_ORIGINS; i++) {
+        const struct backup_op *o = vm->backup.op[order[i]];
+
+        if (o != NULL && backup_op_state(s, vm, o) < OPS_DONE) {
+            return o;
         }
     }
     return NULL;

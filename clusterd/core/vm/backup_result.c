@@ -114,8 +114,11 @@ static bool store_results(struct vm_backup *b, const struct backup_result *list,
     return true;
 }
 
-bool backup_results_adopt(struct state *s)
+bool backup_results_adopt(struct state *s, unsigned new_level)
 {
+    if (s->level >= BACKUP_RESULTS_LEVEL || new_level < BACKUP_RESULTS_LEVEL) {
+        return true;
+    }
     for (unsigned i = 0; i < s->vms; i++) {
         struct backup_result list[BACKUP_RESULTS_KEPT];
         unsigned n = derive_results(s, s->vm[i], list);

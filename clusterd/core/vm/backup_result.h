@@ -26,7 +26,7 @@ int backup_result_record(struct apply *a, struct vm *vm, const char *directory, 
                          const char *error);
 /* Stores the results that are known below BACKUP_RESULTS_LEVEL, before the level rises. Returns false if
  * memory runs out. */
-bool backup_results_adopt(struct state *s);
+bool backup_results_adopt(struct state *s, unsigned new_level);
 /* Must be called before the VM is removed. */
 void backup_results_keep_directories(struct state *s, const struct vm *vm);
 

@@ -6,6 +6,8 @@
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/vm/backup.h"
+#include "core/vm/backup_op.h"
+#include "core/vm/backup_result.h"
 
 #define ANNOUNCEMENT_MS 300000 /* afterwards, the site gets the VM's own name again */
 
@@ -47,7 +49,8 @@ static int check_vm_is_at_rest(struct apply *a, const struct vm *vm)
                vm->saved.tag != 0 ? "start the VM, and shut it down" : "shut the VM down", vm->name);
         return RC_REFUSED;
     }
-    if (vm->backup.node != 0 || backup_open_request(vm) != NULL) {
+    if (vm->backup.node != 0 || backup_open_request(vm) != NULL ||
+        (a->s->level >= BACKUP_RESULTS_LEVEL && backup_op_unfinished(a->s, vm) != NULL)) {
         (void)reject(a, RC_REFUSED, "a backup of VM '%s' is in progress", vm->name);
         advise(a, "wait for it, or cancel it: clusterctl ops list");
         return RC_REFUSED;
