@@ -585,6 +585,32 @@ static uint64_t metric_volume_missing_node_count(const struct volume *vol, node_
                                     : (uint64_t)__builtin_popcountll(online & ~volume_verified_nodes(vol));
 }
 
+/* Unlike the two older metrics, these include manual backups and all directories. */
+static void add_backup_summaries(struct families *f, int64_t now_ms)
+{
+    const struct state *s = f->v->s;
+    struct backup_summary summary;
+
+    begin_metric_family(
+        f, "clusterd_vm_backup_state", "gauge",
+        "A label gives the state of the VM's backups, including manual ones. The value is always "
+        "1. VMs without a backup directory or a backup have no sample.");
+    for (unsigned i = 0; i < s->vms; i++) {
+        backup_summarize(s, s->vm[i], f->v->world.self, now_ms, &summary);
+        if (summary.is_known) {
+            add_sample(f, 1, "vm", s->vm[i]->name, "state", backup_state_key(summary.state), NULL);
+        }
+    }
+    begin_metric_family(f, "clusterd_vm_backup_newest_timestamp_seconds", "gauge",
+                        "Time of the VM's newest recovery point in any directory.");
+    for (unsigned i = 0; i < s->vms; i++) {
+        backup_summarize(s, s->vm[i], f->v->world.self, now_ms, &summary);
+        if (summary.newest_ms != 0) {
+            add_sample(f, (uint64_t)summary.newest_ms / 1000, "vm", s->vm[i]->name, NULL);
+        }
+    }
+}
+
 static void add_backup_metrics(struct families *f)
 {
     const struct state *s = f->v->s;
@@ -608,6 +634,7 @@ static void add_backup_metrics(struct families *f)
             add_sample(f, (uint64_t)s->vm[i]->backup.done_ms / 1000, "vm", s->vm[i]->name, NULL);
         }
     }
+    add_backup_summaries(f, now_ms);
 }
 
 static void add_volume_metrics(struct families *f)
