@@ -127,8 +127,11 @@ bool volume_client_is_releasable(const struct state *s, const struct volume *v, 
 /* If the host were still running, such a VM might go on writing to that file beside its second copy. */
 static const struct vm *find_vm_with_shareable_file(const struct state *s, uint32_t node)
 {
-    for (unsigned i = 0; i < s->vms; i++) {
-        const struct vm *vm = s->vm[i];
+    unsigned count;
+    struct vm *const *vms = state_on(s, node, &count);
+
+    for (unsigned i = 0; i < count; i++) {
+        const struct vm *vm = vms[i];
 
         for (unsigned k = 0; vm->shared != 0 && vm_claim(vm, node) != NULL && k < vm->disks; k++) {
             const struct volume *v = vm_volume(s, vm->disk[k]);

@@ -81,7 +81,8 @@ static int compare_by_placement_order(const void *a, const void *b)
 static int64_t free_mib_after_placing_vm(const struct decide *d, const struct failover_item *it,
                                          uint32_t node)
 {
-    uint64_t idle = node_idle_huge_mib(&d->s->node[node], d->used.huge_mib[node] + it->huge_mib);
+    const struct node *n = &d->s->node[node];
+    uint64_t idle = n->hugepages_mib != 0 ? node_idle_huge_mib(n, d->used.huge_mib[node] + it->huge_mib) : 0;
     uint64_t mib = d->used.mib[node] + it->mib + idle;
 
     return mib <= d->total.mib[node] && (uint64_t)d->used.cpus[node] + it->cpus <= d->total.cpus[node]
