@@ -81,6 +81,13 @@ int refuse_unknown(struct call *c, const char *what, const char *name)
     return RC_NOT_FOUND;
 }
 
+int refuse_without_quorum(struct call *c)
+{
+    (void)err_set(c->err, RC_NO_QUORUM, "no quorum: %s", c->view.problem);
+    err_hint(c->err, "to see the votes: clusterctl quorum");
+    return RC_NO_QUORUM;
+}
+
 struct json_object *answer_wrap(const char *key, struct json_object *value)
 {
     struct json_object *o = json_object_new_object();

@@ -117,6 +117,8 @@ struct json_object *answer_wrap(const char *key, struct json_object *value);
 /* Says that there is none of this name. Returns RC_NOT_FOUND. */
 int refuse_unknown(struct call *c, const char *what, const char *name);
 int refuse_unknown_node(struct call *c, const char *name);
+/* For queries whose answer would rest on nodes that may be gone, such as dry runs that place VMs. */
+int refuse_without_quorum(struct call *c);
 int refuse_unknown_operation(struct call *c); /* that of the argument "op" */
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "core/explain/explain.h"
 #include "service/view_impl.h"
+#include "service/view_state.h"
 
 /* The response while it is being built. */
 struct answer {
@@ -55,10 +56,47 @@ static void append_vm_state_to_answer(void *ctx, const struct vm *vm, const char
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "vm", vm->name);
-    view_put_text(o, "state", vm_state_key(a->v->s, vm));
+    view_put_state(o, view_vm_state(a->v, vm));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
     view_put(o, "waits", first_line(wait_reason));
     append_json(a->list, o);
+}
+
+static const char *shown_node_state(const void *v, const struct node *n)
+{
+    return view_node_state(v, n).key;
+}
+
+static const char *shown_vm_state(const void *v, const struct vm *vm)
+{
+    return view_vm_state(v, vm).key;
+}
+
+static struct explain_viewpoint viewpoint_of(const struct view *v)
+{
+    return (struct explain_viewpoint){!v->quorate, view_unreachable_nodes(v), shown_node_state,
+                                      shown_vm_state, v};
+}
+
+static struct json_object *text_or_null(const struct buf *text)
+{
+    return !text->failed && text->len > 0 ? view_text((const char *)text->data, text->len) : NULL;
+}
+
+struct json_object *view_explain_node(const struct view *v, const struct node *n)
+{
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
+
+    explain_node(v->s, &v->world, n, &(struct explanation){.text = &text, .viewpoint = viewpoint_of(v)});
+    return text_or_null(&text);
+}
+
+struct json_object *view_explain_vm(const struct view *v, const struct vm *vm)
+{
+    CLEANUP(buf_fini) struct buf text = BUF_INIT;
+
+    explain_vm(v->s, &v->world, vm, &(struct explanation){.text = &text, .viewpoint = viewpoint_of(v)});
+    return text_or_null(&text);
 }
 
 /* Without quorum, the explanation begins with a warning that it may be out of date. */
@@ -66,13 +104,14 @@ static struct explanation begin_explanation_answer(struct answer *a, const struc
 {
     static const struct explain_listener listener = {
         append_reason_and_hint_to_answer, append_node_verdict_to_answer, append_vm_state_to_answer};
-    const struct explanation e = {&a->text, &listener, a};
+    const struct explanation e = {&a->text, &listener, a, viewpoint_of(v)};
     char reason[600], names[400];
 
     *a = (struct answer){v, BUF_INIT, json_object_new_array(), json_object_new_array()};
     if (!v->quorate) {
         (void)snprintf(reason, sizeof reason,
-                       "no quorum: this information may be out of date (reachable nodes: %s)",
+                       "no quorum: this information may be out of date, and this node can start no VM until "
+                       "quorum returns (reachable nodes: %s)",
                        view_who_answers(v, names));
         explain_blocker(&e, "", reason, "to see the votes: clusterctl quorum");
     }
@@ -147,11 +186,13 @@ static int handle_explain_vm(struct call *c, struct json_object **result)
     explain_stop_request(vm, &e);
     explain_unexpected_stop(v, vm, &e);
     explain_vm(v->s, &v->world, vm, &e);
-    explain_guest_state(vm, &e);
+    if (view_vm_state(v, vm).reason == NULL) {
+        explain_guest_state(vm, &e);
+    }
     view_explain_awaited(v, vm_claim_set(vm), &e);
     o = json_object_new_object();
     view_put_text(o, "vm", vm->name);
-    view_put_text(o, "state", vm_state_key(v->s, vm));
+    view_put_state(o, view_vm_state(v, vm));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
     view_put_text(o, "stopped_by", vm->stop.by);
     view_put_time(o, "stopped_at", vm->stop.time_ms);
@@ -169,7 +210,7 @@ static int handle_explain_node(struct call *c, struct json_object **result)
     explain_node(v->s, &v->world, n, &e);
     view_explain_awaited(v, NODE_BIT(n->id), &e);
     view_put_text(o, "node", n->name);
-    view_put_text(o, "state", node_state_key(v->s, n));
+    view_put_state(o, view_node_state(v, n));
     view_put_text(o, "mode", node_mode_key(n->mode));
     return finish_explanation_answer(c, &a, o, "vms", result);
 }

@@ -94,15 +94,19 @@ static int handle_load_query(struct call *c, struct json_object **result)
 static int handle_balance_dry_run(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
-    struct json_object *o = json_object_new_object();
+    struct json_object *o;
     struct advice advice;
     bool measured = false, moves;
 
+    if (!c->view.quorate) {
+        return refuse_without_quorum(c);
+    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         measured = measured || load_of_node(v->world.loads, &v->s->opt, id) != NULL;
     }
     balance_recommend_migration(v->s, &v->world, true, &advice);
     moves = advice.kind == ADVICE_MIGRATE;
+    o = json_object_new_object();
     view_put_text(o, "vm", moves ? advice.vm->name : NULL);
     view_put(o, "from", view_node_name(v, moves ? advice.node : 0));
     view_put(o, "to", view_node_name(v, advice.to));
@@ -119,6 +123,9 @@ static int handle_balance(struct call *c, struct json_object **result)
     struct advice advice;
 
     (void)result;
+    if (!c->view.quorate) {
+        return refuse_without_quorum(c);
+    }
     balance_recommend_migration(c->view.s, &c->view.world, true, &advice);
     if (advice.kind != ADVICE_MIGRATE) {
         return err_set(c->err, RC_REFUSED, "%s", advice.why[0] != '\0' ? advice.why : NO_CONTENTION_TEXT);
@@ -176,6 +183,9 @@ static int handle_explain_vm_placement(struct call *c, struct json_object **resu
 
     if (vm == NULL) {
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    if (!c->view.quorate) {
+        return refuse_without_quorum(c);
     }
     list = json_object_new_array();
     n = outlook_rank_nodes(v->s, &v->world, vm, rank);

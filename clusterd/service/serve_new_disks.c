@@ -196,13 +196,6 @@ static struct json_object *count_vms_by_network(const struct state *s)
     return counts;
 }
 
-static int refuse_without_quorum(struct call *c)
-{
-    (void)err_set(c->err, RC_NO_QUORUM, "no quorum: %s", c->view.problem);
-    err_hint(c->err, "to see the votes: clusterctl quorum");
-    return RC_NO_QUORUM;
-}
-
 static int handle_disks_target(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;

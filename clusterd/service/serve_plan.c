@@ -66,6 +66,9 @@ static int handle_vm_migrate_dry_run(struct call *c, struct json_object **result
     struct plan p;
     int rc;
 
+    if (!c->view.quorate) {
+        return refuse_without_quorum(c);
+    }
     if (arg_get(c, "storage") != NULL || arg_get(c, "disks") != NULL) {
         return handle_storage_migration_dry_run(c, result);
     }
@@ -109,8 +112,12 @@ static int handle_node_drain_dry_run(struct call *c, struct json_object **result
     struct json_object *nodes;
     node_set drained = 0;
     struct plan p;
-    int rc = plan_init(&p, &c->view, c->err);
+    int rc;
 
+    if (!c->view.quorate) {
+        return refuse_without_quorum(c);
+    }
+    rc = plan_init(&p, &c->view, c->err);
     (void)json_object_object_get_ex(c->args, "nodes", &nodes);
     for (size_t i = 0; rc == 0 && i < json_object_array_length(nodes); i++) {
         const char *name = text_at(nodes, i);

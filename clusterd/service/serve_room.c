@@ -71,6 +71,9 @@ static int handle_make_room_dry_run(struct call *c, struct json_object **result)
     struct decide d;
     unsigned count;
 
+    if (!c->view.quorate) {
+        return refuse_without_quorum(c);
+    }
     room_propose(&d, c->view.s, &c->view.world);
     step = room_steps(&d, &count);
     list = json_object_new_array();
@@ -114,6 +117,9 @@ static int handle_make_room(struct call *c, struct json_object **result)
     int rc;
 
     (void)result;
+    if (!c->view.quorate) {
+        return refuse_without_quorum(c);
+    }
     room_propose(&d, c->view.s, &c->view.world);
     rc = fill_approved_plan(c, &d);
     decide_fini(&d);

@@ -313,6 +313,9 @@ static int plan_update_or_drill(struct call *c, enum event_kind kind, struct jso
     struct decide d;
     int rc;
 
+    if (!c->view.quorate) {
+        return refuse_without_quorum(c);
+    }
     decide_init(&d, c->view.s, &c->view.world, NULL);
     view_put_text(o, "obstacle", rolling_cluster_is_not_ready(&d, true, why) ? why : NULL);
     decide_fini(&d);

@@ -57,6 +57,10 @@ unsigned view_spare_votes(const struct view *v, const struct journal_status *j);
 /* view_problem.c: all that is wrong, grouped by cause. The caller frees the list. */
 struct problems *view_problems(const struct view *v);
 
+/* serve_explain.c: the text of `explain`, for `node show` and `vm show`. */
+struct json_object *view_explain_node(const struct view *v, const struct node *n);
+struct json_object *view_explain_vm(const struct view *v, const struct vm *vm);
+
 /* view_problem_node.c */
 void view_node_problems(const struct view *v, struct problems *list);
 /* Says whether and when an isolated node is fenced. */

@@ -159,24 +159,24 @@ static void disarm(void)
 static void note_grace(void *ctx, const struct deadline *d)
 {
     if (d->kind == DL_OUTAGE) {
-        ((struct deadline *)ctx)[d->id] = *d;
+        ((uint64_t *)ctx)[d->id] = d->n;
     }
 }
 
 /* Returns whether a node had time to rejoin. */
 static bool expire_grace(void)
 {
-    struct deadline grace[NODES_MAX + 1] = {0};
+    uint64_t loss[NODES_MAX + 1] = {0};
     bool expired = false;
 
-    core_deadlines(s, note_grace, grace);
+    core_deadlines(s, note_grace, loss);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (grace[id].id != 0) {
+        if (loss[id] != 0) {
             struct event e = make(EV_DEADLINE, "");
 
             e.num = DL_OUTAGE;
             e.id = id;
-            e.index = grace[id].n;
+            e.index = loss[id];
             expired |= put(&e) == 0;
         }
     }

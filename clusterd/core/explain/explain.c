@@ -29,6 +29,34 @@ void explain_line(const struct explanation *e, const char *fmt, ...)
     buf_raw(e->text, text, (size_t)n + 1);
 }
 
+static const char *format_state(const char *shown, const char *recorded, char out[NAME_SIZE])
+{
+    if (strcmp(shown, "unknown") == 0 && strcmp(shown, recorded) != 0) {
+        text_format(out, NAME_SIZE, "unknown (last known: %s)", recorded);
+    } else {
+        text_copy(out, NAME_SIZE, shown);
+    }
+    return out;
+}
+
+const char *explain_vm_state(const struct explanation *e, const struct state *s, const struct vm *vm,
+                             char out[NAME_SIZE])
+{
+    const struct explain_viewpoint *v = &e->viewpoint;
+
+    return format_state(v->vm_state != NULL ? v->vm_state(v->ctx, vm) : vm_state_key(s, vm),
+                        vm_state_key(s, vm), out);
+}
+
+const char *explain_node_state(const struct explanation *e, const struct state *s, const struct node *n,
+                               char out[NAME_SIZE])
+{
+    const struct explain_viewpoint *v = &e->viewpoint;
+
+    return format_state(v->node_state != NULL ? v->node_state(v->ctx, n) : node_state_key(s, n),
+                        node_state_key(s, n), out);
+}
+
 void explain_blocker(const struct explanation *e, const char *label, const char *reason, const char *hint)
 {
     explain_line(e, "%s%s", label, reason);

@@ -37,16 +37,32 @@ struct explain_listener {
     void (*vm)(void *ctx, const struct vm *vm, const char *waits);
 };
 
+/* What the explaining node can know. The callbacks return "unknown" if a recorded state may be outdated. */
+struct explain_viewpoint {
+    bool lacks_quorum;
+    node_set unreachable;
+    const char *(*node_state)(const void *ctx, const struct node *n);
+    const char *(*vm_state)(const void *ctx, const struct vm *vm);
+    const void *ctx;
+};
+
 struct explanation {
     struct buf *text;                        /* borrowed; lines are appended */
     const struct explain_listener *listener; /* NULL: only the text is wanted */
     void *ctx;
+    struct explain_viewpoint viewpoint; /* without callbacks, the recorded states hold */
 };
 
 void explain_vm(const struct state *s, const struct world *w, const struct vm *vm,
                 const struct explanation *e);
 void explain_node(const struct state *s, const struct world *w, const struct node *n,
                   const struct explanation *e);
+
+/* These write a state such as "running" or "unknown (last known: running)", and return `out`. */
+const char *explain_vm_state(const struct explanation *e, const struct state *s, const struct vm *vm,
+                             char out[NAME_SIZE]);
+const char *explain_node_state(const struct explanation *e, const struct state *s, const struct node *n,
+                               char out[NAME_SIZE]);
 
 /* Appends a line to the text, without calling the listener. */
 void explain_line(const struct explanation *e, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

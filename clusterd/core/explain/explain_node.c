@@ -33,10 +33,11 @@ static void explain_fencing(const struct explanation *e, const struct state *s, 
 
     if (n->armed_ms != 0 && n->state != NODE_UNCLEAN) {
         core_takeover_parts(s, n, text, sizeof text);
-        explain_line(e,
-                     "watchdog: if the node is lost, it resets itself and its VMs restart on other nodes "
-                     "after %s (%s)",
-                     duration_text(core_takeover_ms(s, n)).text, text);
+        explain_line(
+            e,
+            "watchdog: if the node is lost, it resets itself; nodes that have quorum may restart its "
+            "VMs after %s (%s)",
+            duration_text(core_takeover_ms(s, n)).text, text);
     }
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
@@ -136,13 +137,17 @@ static void explain_vms_of_node(const struct explanation *e, struct decide *d, c
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
+        char state[NAME_SIZE];
 
         if (vm->owner != n->id && vm_claim(vm, n->id) == NULL) {
             continue;
         }
-        decide_vm(d, vm);
-        explain_line(e, "VM '%s': state %s, desired state %s%s%s", vm->name, vm_state_key(d->s, vm),
-                     vm_wanted_key(vm->wanted), d->note[0] ? "; " EXPLAIN_WAITS : "", d->note);
+        if (!e->viewpoint.lacks_quorum) {
+            decide_vm(d, vm);
+        }
+        explain_line(e, "VM '%s': state %s, desired state %s%s%s", vm->name,
+                     explain_vm_state(e, d->s, vm, state), vm_wanted_key(vm->wanted),
+                     d->note[0] ? "; " EXPLAIN_WAITS : "", d->note);
         if (e->listener != NULL) {
             e->listener->vm(e->ctx, vm, d->note);
         }
@@ -170,16 +175,29 @@ static void explain_work_that_drain_awaits(const struct explanation *e, const st
     }
 }
 
+static void explain_what_node_waits_for(const struct explanation *e, struct decide *d, const struct node *n)
+{
+    char hint[TEXT_SIZE];
+
+    place_plan(d, d->s->vm, d->s->vms);
+    room_plan_round(d, false);
+    decide_node(d, n);
+    if (d->note[0] != '\0') {
+        (void)explain_confirm_hint(d, n, hint);
+        explain_blocker(e, EXPLAIN_WAITS, d->note, hint);
+    }
+}
+
 void explain_node(const struct state *s, const struct world *w, const struct node *n,
                   const struct explanation *e)
 {
-    char hint[TEXT_SIZE];
+    char state[NAME_SIZE];
     struct decide d;
 
     decide_init(&d, s, w, NULL);
     d.all = true;
     explain_line(e, "node '%s' (id %u): state %s, mode %s; clusterd is %s; the node is %s", n->name, n->id,
-                 node_state_key(s, n), node_mode_key(n->mode),
+                 explain_node_state(e, s, n, state), node_mode_key(n->mode),
                  (w->present & NODE_BIT(n->id)) != 0 ? "reachable" : "not reachable",
                  (w->ring & NODE_BIT(n->id)) != 0 ? "in the corosync membership"
                                                   : "not in the corosync membership");
@@ -204,12 +222,8 @@ void explain_node(const struct state *s, const struct world *w, const struct nod
     explain_power_saving_state(e, n);
     explain_rolling_update(e, s, n);
     explain_work_that_drain_awaits(e, s, n);
-    place_plan(&d, s->vm, s->vms);
-    room_plan_round(&d, false);
-    decide_node(&d, n);
-    if (d.note[0] != '\0') {
-        (void)explain_confirm_hint(&d, n, hint);
-        explain_blocker(e, EXPLAIN_WAITS, d.note, hint);
+    if (!e->viewpoint.lacks_quorum) {
+        explain_what_node_waits_for(e, &d, n);
     }
     if (n->error[0] != '\0') {
         explain_line(e, "last error: %s", n->error);

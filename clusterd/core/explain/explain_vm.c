@@ -23,6 +23,11 @@ static const char *saved_state_condition(const struct vm *vm)
     return vm_saved_state_is_refused(vm) ? "cannot be restored" : "not restored yet";
 }
 
+static bool is_unreachable(const struct explanation *e, const struct node *n)
+{
+    return (e->viewpoint.unreachable & NODE_BIT(n->id)) != 0;
+}
+
 static void explain_claims(const struct explanation *e, const struct decide *d, const struct vm *vm)
 {
     char gives[TEXT_SIZE];
@@ -31,10 +36,14 @@ static void explain_claims(const struct explanation *e, const struct decide *d, 
         const struct node *n = state_node(d->s, vm->claim[i].node);
 
         explain_line(e, "  recorded state on node '%s' (%s): %s", n ? n->name : "?",
-                     n ? node_state_key(d->s, n) : "?", obs_key(vm->claim[i].obs));
+                     n == NULL              ? "?"
+                     : is_unreachable(e, n) ? "unreachable"
+                                            : node_state_key(d->s, n),
+                     obs_key(vm->claim[i].obs));
     }
     if (vm->claims == 0) {
-        explain_line(e, "  the VM is not active on any node");
+        explain_line(e, e->viewpoint.lacks_quorum ? "  the VM was not active on any node when quorum was lost"
+                                                  : "  the VM is not active on any node");
     }
     if (vm_cpu_model_changes_on_restart(d->s, vm, gives)) {
         explain_line(e, "  %s", gives);
@@ -264,6 +273,22 @@ static enum node_verdict judge_node_for_vm(const struct decide *d, const struct 
     return VERDICT_CURRENT;
 }
 
+static enum node_verdict judge_node_without_quorum(const struct explanation *e, const struct vm *vm,
+                                                   const struct node *n, struct verdict_reasons *r)
+{
+    if (is_unreachable(e, n) && vm_claim(vm, n->id) != NULL) {
+        add_reason(r, "the VM was on this node, which is unreachable");
+        return VERDICT_UNCONFIRMED;
+    }
+    if (vm_claim(vm, n->id) != NULL) {
+        add_reason(r, "the VM was on this node when quorum was lost");
+        return VERDICT_CURRENT;
+    }
+    add_reason(r, is_unreachable(e, n) ? "the node is unreachable"
+                                       : "no VM starts or moves there without quorum");
+    return VERDICT_EXCLUDED;
+}
+
 const char *node_verdict_key(enum node_verdict verdict)
 {
     static const char *const keys[] = {[VERDICT_CURRENT] = "current",
@@ -279,7 +304,8 @@ static void explain_node_suitability(const struct explanation *e, const struct d
                                      const struct node *n)
 {
     struct verdict_reasons r = {.n = 0};
-    enum node_verdict verdict = judge_node_for_vm(d, vm, n, &r);
+    enum node_verdict verdict =
+        e->viewpoint.lacks_quorum ? judge_node_without_quorum(e, vm, n, &r) : judge_node_for_vm(d, vm, n, &r);
 
     explain_line(e, "  %s: %s%s%s%s", n->name, verdict == VERDICT_EXCLUDED ? "excluded: " : "", r.text[0],
                  r.n > 1 ? "; " : "", r.text[1]);
@@ -393,13 +419,14 @@ static void explain_what_vm_waits_for(const struct explanation *e, struct decide
 void explain_vm(const struct state *s, const struct world *w, const struct vm *vm,
                 const struct explanation *e)
 {
+    char state[NAME_SIZE];
     struct decide d;
 
     decide_init(&d, s, w, NULL);
     d.all = true;
     explain_line(e, "VM '%s': state %s, desired state %s, owner %s, priority %s", vm->name,
-                 vm_state_key(s, vm), vm_wanted_key(vm->wanted), decide_node_name(&d, vm->owner),
-                 priority_key((enum priority)vm->set.priority));
+                 explain_vm_state(e, s, vm, state), vm_wanted_key(vm->wanted),
+                 decide_node_name(&d, vm->owner), priority_key((enum priority)vm->set.priority));
     explain_claims(e, &d, vm);
     explain_op(e, &d, vm);
     explain_pending_changes(e, vm);
@@ -414,7 +441,9 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
         explain_line(e, "the VM starts with priority %s, because VM '%s' depends on it (start_after)",
                      priority_key((enum priority)order_priority(vm)), vm->ahead_of->name);
     }
-    explain_what_vm_waits_for(e, &d, vm);
+    if (!e->viewpoint.lacks_quorum) {
+        explain_what_vm_waits_for(e, &d, vm);
+    }
     if (vm->error[0] != '\0') {
         explain_line(e, "last error: %s", vm->error);
     }
