@@ -20,7 +20,6 @@
 static void put_node_details(const struct view *v, const struct node *n, struct json_object *o)
 {
     struct json_object *vms = json_object_new_array(), *fences = json_object_new_array();
-    struct buf b = BUF_INIT;
 
     for (unsigned i = 0; i < v->s->vms; i++) {
         if (vm_claim(v->s->vm[i], n->id) != NULL || v->s->vm[i]->owner == n->id) {
@@ -41,12 +40,7 @@ static void put_node_details(const struct view *v, const struct node *n, struct 
     view_put_bool(o, "declared_off", failure_has_stopped_host(n));
     view_put_text(o, "migration", n->no_live ? "off" : "auto");
     view_put_recent_and_long_term_load(o, view_node_load_series(v, n), true);
-    if (core_explain_node(v->s, &v->world, n->name, &b) == 0 && !b.failed && b.len > 0) {
-        view_put(o, "why", view_text((const char *)b.data, b.len));
-    } else {
-        view_put(o, "why", NULL);
-    }
-    buf_fini(&b);
+    view_put(o, "why", view_explain_node(v, n));
 }
 
 struct json_object *view_node(const struct view *v, const struct node *n, bool full)
