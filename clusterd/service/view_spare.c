@@ -153,9 +153,9 @@ static void append_recovery_caveat(const struct view *v, char *text, size_t size
     }
     view_fence_caveat(v, text + strlen(text), size - strlen(text));
     if (v->s->disarm.index != 0) {
-        text_append(text, size, "; but no VM restarts while high availability is paused");
+        text_append(text, size, "; no VM restarts while high availability is paused");
     } else if (unfenced != 0) {
-        text_append(text, size, "; but %s cannot be fenced, so a restart needs an operator",
+        text_append(text, size, "; %s cannot be fenced, so a restart needs an operator",
                     view_names_text(v, unfenced, names, sizeof names));
     }
 }
