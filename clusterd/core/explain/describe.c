@@ -19,6 +19,7 @@
 #include "core/volume/volume_identity.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/units.h"
@@ -157,6 +158,139 @@ static void describe_job(const struct state *s, const struct event *e, char *out
     }
 }
 
+/* LEGACY: the texts of lower levels are in notices, and so in the state's digest. */
+#define SENTENCES_LEVEL 11
+
+static void append_argument(const struct state *s, const struct kv *kv, char *out, size_t size)
+{
+    const bool lists_nodes = strcmp(kv->key, "nodes") == 0 || strcmp(kv->key, "possible") == 0 ||
+                             strcmp(kv->key, "preferred") == 0;
+    const char *ids = kv->value;
+    char id[NAME_SIZE];
+
+    if (!lists_nodes || s->level < SENTENCES_LEVEL) {
+        text_append(out, size, "%s=%s", kv->key, kv->value);
+        return;
+    }
+    text_append(out, size, "%s=", kv->key);
+    for (const char *between = ""; list_next(&ids, id); between = ",") {
+        const struct node *n = state_node(s, (uint32_t)number_of(id, 0));
+
+        text_append(out, size, "%s%s", between, n != NULL ? n->name : id);
+    }
+}
+
+/* Appends the event's pairs, the first one after `prefix`. Returns whether there were any. */
+static bool append_arguments(const struct state *s, const struct event *e, const char *prefix, char *out,
+                             size_t size)
+{
+    bool any = false;
+
+    for (unsigned i = 0; i < e->kvs && e->kind != EV_CMD_VM_ADD && e->kind != EV_CMD_VM_REPLACE; i++) {
+        /* A fence device's password stays out of the log. */
+        bool secret = strncmp(e->kv[i].key, "param.", 6) == 0;
+        bool is_point_list = e->kind == EV_CMD_BACKUP_REPORT &&
+                             (strcmp(e->kv[i].key, "list") == 0 || strcmp(e->kv[i].key, "deleted") == 0);
+
+        if (!secret && !is_point_list) {
+            text_append(out, size, "%s", any ? " " : prefix);
+            append_argument(s, &e->kv[i], out, size);
+            any = true;
+        }
+    }
+    return any;
+}
+
+static void append_reported_text(const struct event *e, char *out, size_t size)
+{
+    if (e->text != NULL && (e->kind == EV_CMD_REPLICA_REPORT || e->kind == EV_CMD_SITE_REPORT ||
+                            e->kind == EV_CMD_BACKUP_REPORT)) {
+        text_append(out, size, ": %s", e->text);
+    }
+}
+
+/* The value of a step is "NODE VM". */
+static void describe_room_plan(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    const char *between = "";
+
+    text_copy(out, size, e->kvs == 0 ? "make room for VMs that fit on no node" : "make room");
+    for (unsigned i = 0; i < e->kvs; i++) {
+        const char *key = e->kv[i].key, *value = e->kv[i].value, *vm = strchr(value, ' ');
+
+        if (vm == NULL) {
+            text_append(out, size, "%s for VM '%s'", i > 0 ? ";" : "", value);
+            between = ":";
+            continue;
+        }
+        if (strcmp(key, "displace") == 0) {
+            text_append(out, size, "%s shut down '%s'", between, vm + 1);
+        } else {
+            text_append(out, size, "%s %s '%s' %s node '%s'", between, key, vm + 1,
+                        strcmp(key, "start") == 0 ? "on" : "to",
+                        node_name(s, (uint32_t)strtoul(value, NULL, 10)));
+        }
+        between = ",";
+    }
+}
+
+static const char *backup_state_phrase(const char *state)
+{
+    static const char *const phrases[][2] = {
+        {"running", "has started"},         {"progress", "is in progress"}, {"done", "is complete"},
+        {"failed", "has failed"},           {"overdue", "is overdue"},      {"damaged", "is damaged"},
+        {"interrupted", "was interrupted"},
+    };
+
+    for (size_t i = 0; state != NULL && i < sizeof phrases / sizeof phrases[0]; i++) {
+        if (strcmp(phrases[i][0], state) == 0) {
+            return phrases[i][1];
+        }
+    }
+    return "has changed";
+}
+
+/* Describes a command that a program sends, and that nobody would recognize as typed. Returns false for any
+ * other command. */
+static bool describe_internal_command(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    static const struct {
+        const char *before, *after; /* the subject */
+    } phrases[EV_COUNT] = {
+        [EV_CMD_SITE_PAIR] = {"site", "was paired with this cluster"},
+        [EV_CMD_SITE_REPORT] = {"the replicas of site", "were tested"},
+        [EV_CMD_REPLICA_REPORT] = {"the replication of VM", "has reported its state"},
+        [EV_CMD_REPLICA_GIVE] = {"the replica site of VM", "has requested a planned failover"},
+        [EV_CMD_VM_HOLD] = {"VM", "is kept stopped while its disks are restored"},
+        [EV_CMD_VM_REPLACE] = {"VM", "gets its restored disks"},
+        [EV_CMD_VM_DISK_CHANGE] = {"a change to the disks or snapshots of VM", "was requested"},
+    };
+
+    if (e->kind == EV_CMD_MAKE_ROOM) {
+        describe_room_plan(s, e, out, size);
+        return true;
+    }
+    if (e->kind == EV_CMD_CREATE && e->subject[0] == '\0') {
+        text_format(out, size, "node '%s' creates the disks of a VM", node_name(s, e->node));
+    } else if (e->kind == EV_CMD_CREATE) {
+        text_format(out, size, "disks are created for VM '%s'", e->subject);
+    } else if (e->kind == EV_CMD_BACKUP_REPORT) {
+        text_format(out, size, "the backup of VM '%s' %s", e->subject,
+                    backup_state_phrase(event_get(e, "state")));
+    } else if (phrases[e->kind].before != NULL) {
+        text_format(out, size, "%s '%s' %s", phrases[e->kind].before, e->subject, phrases[e->kind].after);
+        text_append(out, size, "%s", (e->flags & EVF_SAVE) != 0 ? ", with the VM's memory" : "");
+    } else {
+        return false;
+    }
+    if (append_arguments(s, e, " (", out, size)) {
+        text_append(out, size, ")");
+    }
+    append_reported_text(e, out, size);
+    return true;
+}
+
+/* Spells a command as it is typed. */
 static void describe_command(const struct state *s, const struct event *e, char *out, size_t size)
 {
     bool replaces = e->kind == EV_CMD_FENCE_ADD || e->kind == EV_CMD_ROLE_ADD;
@@ -168,7 +302,6 @@ static void describe_command(const struct state *s, const struct event *e, char 
     bool names_node = e->node != 0 && e->subject[0] == '\0';
     const char *object = names_node ? node_name(s, e->node) : e->subject;
     const char *space = names_node || e->subject[0] != '\0' ? " " : "";
-    size_t len;
 
     text_format(out, size, "%s%s%s%s%s%s", event_key(e->kind), space, object, e->to ? " to " : "",
                 e->to ? node_name(s, e->to) : "", how);
@@ -181,23 +314,8 @@ static void describe_command(const struct state *s, const struct event *e, char 
                     event_get(e, "left") ? event_get(e, "left") : "new definition");
         return;
     }
-    for (unsigned i = 0; i < e->kvs && e->kind != EV_CMD_VM_ADD && e->kind != EV_CMD_VM_REPLACE; i++) {
-        /* A fence device's password stays out of the log. */
-        bool secret = strncmp(e->kv[i].key, "param.", 6) == 0;
-        bool is_point_list = e->kind == EV_CMD_BACKUP_REPORT &&
-                             (strcmp(e->kv[i].key, "list") == 0 || strcmp(e->kv[i].key, "deleted") == 0);
-
-        len = strlen(out);
-        if (len + 1 < size && !secret && !is_point_list) {
-            (void)snprintf(out + len, size - len, " %s=%s", e->kv[i].key, e->kv[i].value);
-        }
-    }
-    len = strlen(out);
-    if ((e->kind == EV_CMD_REPLICA_REPORT || e->kind == EV_CMD_SITE_REPORT ||
-         e->kind == EV_CMD_BACKUP_REPORT) &&
-        e->text != NULL && len + 1 < size) {
-        (void)snprintf(out + len, size - len, ": %s", e->text);
-    }
+    (void)append_arguments(s, e, " ", out, size);
+    append_reported_text(e, out, size);
 }
 
 /* Whether the job's fence device blocks disk access instead of cutting the power (D7). */
@@ -662,8 +780,6 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
                     e->text != NULL ? e->text : "?");
     } else if (e->kind == EV_CLOCK_STEP) {
         clock_step_describe(e, out, size);
-    } else if (e->kind == EV_CMD_MAKE_ROOM) {
-        text_format(out, size, "make-room");
     } else if (e->kind == EV_ROOM_RELEASED) {
         text_format(out, size, "the plan is given up for VM '%s'", e->subject);
     } else if (e->kind == EV_SPLIT_KEPT) {
@@ -707,7 +823,9 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
 void core_describe(const struct state *s, const struct event *e, char *out, size_t size)
 {
     if (event_who(e->kind) == 'C') {
-        describe_command(s, e, out, size);
+        if (s->level < SENTENCES_LEVEL || !describe_internal_command(s, e, out, size)) {
+            describe_command(s, e, out, size);
+        }
     } else if (!describe_op_job_or_timer_event(s, e, out, size) && !describe_vm_event(s, e, out, size) &&
                !describe_node_event(s, e, out, size) && !describe_membership_event(s, e, out, size) &&
                !describe_cluster_event(s, e, out, size)) {
