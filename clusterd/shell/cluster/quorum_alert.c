@@ -7,8 +7,6 @@
 #include "core/shutdown/shutdown.h"
 #include "shell/job/alerting.h"
 
-/* A majority that is in contact normally elects a coordinator within seconds, but its disks might fail. */
-#define ELECTION_MS    60000
 #define FIRST_RETRY_MS 2000
 #define PROGRAM_MS     30000 /* as for JOB_ALERT */
 
@@ -21,7 +19,8 @@ static bool has_lost_quorum(const struct quorum_alert *q)
     if (shutdown_is_active(local_state_last_known(q->local)) || local_state_self_is_removed(q->local)) {
         return false;
     }
-    return presence_has_lost_majority(q->presence) || q->base->now >= q->outage->quorum_ms + ELECTION_MS;
+    return presence_has_lost_majority(q->presence) ||
+           q->base->now >= q->outage->quorum_ms + OUTAGE_ELECTION_MS;
 }
 
 /* The sender has the lowest ID of the nodes that have stayed in contact since they had quorum. */

@@ -64,6 +64,7 @@ static void begin_outage(struct outage *o, uint64_t began_ms)
         return;
     }
     o->unreported = true;
+    o->lost_majority = false;
     o->began_ms = began_ms;
     o->vms = 0;
     for (unsigned i = 0; i < st->vms && self != NULL; i++) {
@@ -147,13 +148,32 @@ static void append_vms_with_fate(const struct outage *o, enum outage_fate fate, 
     }
 }
 
+/* Whether the node has only waited for a new coordinator, as after the loss of the previous one. */
+static bool was_only_an_election(const struct outage *o)
+{
+    for (unsigned i = 0; i < o->vms; i++) {
+        if (o->vm[i].fate >= OUTAGE_PAUSED) {
+            return false;
+        }
+    }
+    return !o->lost_majority && o->ended_ms - o->began_ms < OUTAGE_ELECTION_MS;
+}
+
 /* A stopped VM gets no event here, because its stop is reported with this cause (EV_VM_ENDED). */
 static void report_outage(struct outage *o)
 {
     const struct event e = {.kind = EV_QUORUM_OUTAGE, .num = o->ended_ms - o->began_ms};
     char text[2 * TEXT_SIZE];
 
-    text_format(text, sizeof text, "it lost quorum at %s", outage_start_time_text(o).text);
+    if (was_only_an_election(o)) {
+        base_log(o->base, LOG_L_INFO, "this node had no coordinator for %s",
+                 duration_text((int64_t)e.num).text);
+        return;
+    }
+    text_format(text, sizeof text, "%s at %s",
+                o->lost_majority ? "it lost quorum"
+                                 : "it stayed in contact with a majority, but lost the coordinator",
+                outage_start_time_text(o).text);
     for (int fate = OUTAGE_FATES - 1; fate >= 0; fate--) {
         append_vms_with_fate(o, (enum outage_fate)fate, text, sizeof text);
     }
@@ -175,6 +195,8 @@ void outage_track_quorum(struct outage *o, node_set present)
         if (!outage_is_in_progress(o) && o->base->now >= o->quorum_ms + MIN_OUTAGE_MS) {
             begin_outage(o, o->quorum_ms);
         }
+        o->lost_majority =
+            o->lost_majority || (outage_is_in_progress(o) && !o->lease->presence->has_majority);
         return;
     }
     o->quorum_ms = journal_heard_ms(o->local->j);

@@ -8,6 +8,9 @@
 #include "shell/consensus/proposals.h"
 #include "shell/vm/listing.h"
 
+/* A majority that is in contact normally elects a coordinator within seconds, but its disks might fail. */
+#define OUTAGE_ELECTION_MS 60000
+
 /* What became of a VM, from least to most drastic. OUTAGE_EXITED: it stopped without this node's doing. */
 enum outage_fate { OUTAGE_KEPT, OUTAGE_EXITED, OUTAGE_PAUSED, OUTAGE_SHUT_DOWN, OUTAGE_KILLED, OUTAGE_FATES };
 
@@ -20,6 +23,7 @@ struct outage {
     bool had_quorum;    /* since the daemon's start */
     bool unreported;    /* an outage has begun, and is not in the journal yet */
     node_set steady;    /* their clusterd has been present ever since this node's state was last current */
+    bool lost_majority; /* during that outage; otherwise only a coordinator was missing */
     /* When the last outage began and ended. `ended_ms` is 0 while it lasts. */
     uint64_t began_ms, ended_ms;
     struct outage_vm {
