@@ -110,10 +110,14 @@ libcli_a_SOURCES = \
 	cli/worker.c cli/worker.h \
 	cli/write_file.c cli/write_file.h \
 	cli/recoveries/ask.c \
+	cli/recoveries/impl.h \
 	cli/recoveries/json.c \
+	cli/recoveries/nodes.c \
 	cli/recoveries/old_rows.c cli/recoveries/old_rows.h \
+	cli/recoveries/old_vms.c \
 	cli/recoveries/recoveries.c cli/recoveries/recoveries.h \
 	cli/recoveries/text.c \
+	cli/recoveries/vms.c \
 	cli/replica/arrival.c cli/replica/arrival.h \
 	cli/replica/devices.c cli/replica/devices.h \
 	cli/replica/received.c cli/replica/received.h \

@@ -26,14 +26,30 @@ export function linked(text, event) {
     });
 }
 
+/**
+ * Says which events this node lacks, and where to find them.
+ * @param {ClusterEvent} event of the kind "missing"
+ */
+export function gapNotice({text, gap}) {
+    const period = [gap?.from && `from ${when(gap.from)}`, gap?.until && `until ${when(gap.until)}`].filter(Boolean);
+
+    return element("div", {class: "trouble gap", role: "note"},
+        element("p", {}, text[0].toUpperCase(), text.slice(1), "."),
+        element("p", {class: "hint"}, period.length > 0 && `The gap lasts ${period.join(" ")}. `,
+            "Open this page on another node to see whether it has these events."));
+}
+
+/** @param {ClusterEvent} event */
+export const eventTime = ({time}) => element("time", {datetime: time, title: time}, time ? when(time) : "-");
+
 /** @param {ClusterEvent} event */
 export function entryRow(event) {
-    const text = event.text || "", why = event.why && !text.includes(event.why) && event.why;
+    const {text} = event, why = event.why && !text.includes(event.why) && event.why;
     const unnamed = (/** @type {string|null} */ name) => name && !text.includes(`'${name}'`) &&
         (text.includes("'") || !text.split(" ").includes(name, 1));
 
     return element("li", {},
-        element("time", {datetime: event.time, title: event.time}, when(event.time)), " ",
+        eventTime(event), " ",
         !text.startsWith(event.kind) && element("span", {class: "kind"}, event.kind), " ",
         element("span", {class: "text"}, ...linked(text, event)),
         event.vm && unnamed(event.vm) && element("span", {}, " ", link("vm", event.vm)),

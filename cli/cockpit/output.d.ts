@@ -287,7 +287,7 @@ interface ClusterEvent {
     node: string | null;
     vm: string | null;
     op: string | null;
-    text: string | null;
+    text: string;
     why: string | null;
     /** Who gave the command. */
     user: string | null;
@@ -1285,6 +1285,11 @@ interface RecoveredVm {
     starts: number;
     /** Of the last failed attempt. */
     error: string | null;
+    /** Why the VM is no longer followed. unknown: a gap hides the outcome. */
+    closed: "stopped" | "removed" | "unknown" | null;
+    displaced_by: string | null;
+    /** Its name at the time, if the VM was renamed since. */
+    former_name: string | null;
 }
 
 /** A time is null if that step has not happened. */
@@ -1314,11 +1319,19 @@ interface Recovery {
     /** Of the VM that came up last. */
     slowest: RecoveryStep | null;
     vms: RecoveredVm[];
+    /** The VMs that were shut down to make room. For them, `lost` is when they stopped. */
+    displaced: RecoveredVm[];
+    /** If set, nothing has failed, but VMs were displaced for this VM. */
+    room_for: string | null;
+    /** A gap hides a part of the recovery. */
+    incomplete: boolean;
 }
 
 interface RecoveryList {
     /** The newest first. */
     recoveries: Recovery[];
+    /** The events of the kind "missing" in the report's period. */
+    gaps: ClusterEvent[];
 }
 
 interface RecoveryPoint {

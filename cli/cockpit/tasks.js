@@ -1,19 +1,19 @@
 /* tasks.js - the journal's entries as tasks: one row for each operation, command or incident. */
 import {call} from "./clusterctl.js";
 import {children, element} from "./dom.js";
-import {entryRow, linked} from "./entries.js";
-import {when} from "./moments.js";
+import {entryRow, eventTime, linked} from "./entries.js";
 import {state} from "./parts.js";
 import {live} from "./state.js";
 
 const REQUESTED = /^requested by (\S+?):?(?: |$)/;
 const REJECTED = " - rejected: ";
 const ENDED = /^operation \d+ ([\w-]+)(?:: ([^]*))?/;
-const DISK_CHANGE = / action=(\S+)(?: name=(\S+))?/;
+const DISK_CHANGE = /[ (]action=([^ )]+)(?: name=([^ )]+))?/;
+const BACKUP_END = /[ (]state=(done|failed|overdue|damaged|interrupted)\b/;
 /** The kinds of entries that get a row although no operation or command has caused them. */
 const INCIDENTS = new Set(["node-up", "node-lost", "node-left", "node-stopped", "node-isolated", "node-unsteady",
     "node-slow-disk", "quorum-forced", "quorum-outage", "feature-level", "vm-ended", "vm-guest", "vm-check",
-    "guest-failure"]);
+    "guest-failure", "missing"]);
 
 /** Entries without an operation ID that continue the latest task of another kind: the same user's, or the same VM's. */
 const CONTINUES = new Map([["create", "create"], ["vm-hold", "create"], ["backup-report", "backup"]]);
@@ -23,7 +23,18 @@ const CONTINUES = new Map([["create", "create"], ["vm-hold", "create"], ["backup
 /** @param {ClusterEvent} event is returned as the state with which it ends a backup, if it does */
 function backupEnd({kind, text}) {
     return kind === "op-cancel" || (kind === "vm-backup" && text.includes(" cancel=")) ? "cancelled"
-        : / state=(done|failed|overdue|damaged)\b/.exec(text)?.[1];
+        : BACKUP_END.exec(text)?.[1];
+}
+
+/**
+ * Whether the entry is the last of its task. An interrupted backup that was requested continues on the VM's next node.
+ * @param {Task} task
+ * @param {ClusterEvent} event
+ */
+function endsBackup({entries: [first]}, event) {
+    const end = backupEnd(event);
+
+    return end === "interrupted" ? first.kind !== "vm-backup" : Boolean(end);
 }
 
 /** @param {ClusterEvent} event */
@@ -31,10 +42,11 @@ const belongsToTask = ({op, kind, why}) =>
     op !== null || INCIDENTS.has(kind) || (REQUESTED.test(why || "") && kind !== "replica-report");
 
 /** @param {ClusterEvent} event */
-function topicOf({kind, vm, why}) {
+function topicOf({kind, vm, why, text}) {
     const topic = kind === "vm-backup" ? "backup" : CONTINUES.get(kind);
+    const hasNeverBegun = text.includes(REJECTED) || (topic === "backup" && text.includes(" refused=yes"));
 
-    return topic && `${topic} ${topic === "backup" ? vm : why}`;
+    return topic && !hasNeverBegun && `${topic} ${topic === "backup" ? vm : why}`;
 }
 
 /** @param {ClusterEvent} first a task's first entry */
@@ -63,9 +75,10 @@ export function groupIntoTasks(events, finished) {
         if (!belongsToTask(event)) {
             continue;
         }
-        const topic = !event.text.includes(REJECTED) && topicOf(event);
+        const topic = topicOf(event);
         const begins = event.kind === "vm-backup" ? !backupEnd(event) : event.op !== null && event.kind !== "vm-hold";
-        const key = (!begins && topic && open.get(topic)) || parents.get(event.op) || event.op || String(event.index);
+        const key = (!begins && topic && open.get(topic)) || parents.get(event.op) || event.op ||
+            `${event.gap ? "gap " : ""}${event.index}`;
         const task = tasks.get(key) || {entries: [], operation: live.operations.get(key) || finished.get(key)};
 
         task.entries.push(event);
@@ -75,7 +88,7 @@ export function groupIntoTasks(events, finished) {
             parents.set(event.op, key);
         }
         if (topic) {
-            backupEnd(event) ? open.delete(topic) : open.set(topic, key);
+            endsBackup(task, event) ? open.delete(topic) : open.set(topic, key);
         }
     }
     return [...tasks].reverse();
@@ -83,7 +96,6 @@ export function groupIntoTasks(events, finished) {
 
 /** @returns {Promise<Map<string, Operation>>} */
 export async function finishedOperations() {
-    /** @type {{operations: Operation[]}} */
     const {operations} = await call("ops", "list", "--all").catch(() => ({operations: []}));
 
     return new Map(operations.map((op) => [op.id, op]));
@@ -97,12 +109,24 @@ function vlanError([command, ...reports]) {
 }
 
 /**
- * Returns the task's state and error. The state is empty for an incident, and if it is no longer known.
+ * @param {Task} task of a backup
+ * @returns {[string, string|undefined]|null} null if no entry ends it
+ */
+function backupResult(task) {
+    const last = task.entries[task.entries.length - 1], end = backupEnd(last);
+
+    return end && endsBackup(task, last) ? [end, end === "done" ? undefined : /: ([^]*)/.exec(last.text)?.[1]] : null;
+}
+
+/**
+ * Returns the task's state and error. A task is in progress only while the cluster has an operation for it, because
+ * a client that has died writes no last entry. The state is empty for an incident, and if it is no longer known.
  * @param {Task} task
  * @returns {[string, string|null|undefined]}
  */
-function result({entries, operation}) {
-    const [first] = entries, last = entries.find((e) => e.kind === "op-end" && e.op === (first.op ?? e.op));
+function result(task) {
+    const {entries, operation} = task, [first] = entries;
+    const last = entries.find((e) => e.kind === "op-end" && e.op === (first.op ?? e.op));
     const end = ENDED.exec(last?.text || "");
 
     if (first.text.includes(REJECTED)) {
@@ -111,8 +135,11 @@ function result({entries, operation}) {
     if (first.kind === "vlan-add" && vlanError(entries)) {
         return ["failed", vlanError(entries)];
     }
-    if (isBackup(first)) {
-        return [backupEnd(entries[entries.length - 1]) || "in progress", null];
+    if (first.kind === "missing") {
+        return ["unknown", "Open this page on another node to see whether it has these events."];
+    }
+    if (isBackup(first) && !operation) {
+        return backupResult(task) || ["no result", null];
     }
     if (end) {
         return [end[1], end[1] === "done" ? null : end[2]];
@@ -127,7 +154,8 @@ function result({entries, operation}) {
 function title(entries) {
     const [first] = entries, named = entries.find((entry) => entry.vm) || first;
     const text = first.text.split(REJECTED)[0].replace(/: operation started$/, "");
-    const command = isBackup(first) ? "vm backup" : first.kind === "create" && / command=(.*?) order=/.exec(text)?.[1];
+    const command = isBackup(first) ? "vm backup" : first.kind === "create" &&
+        /[ (]command=(.*?) order=/.exec(text)?.[1];
     const [, change, name = ""] = first.kind === "vm-disk-change" && DISK_CHANGE.exec(text) || [];
 
     if (change) {
@@ -167,7 +195,7 @@ function taskRow() {
                 return;
             }
             ({entries} = task);
-            line.replaceChildren(element("time", {datetime: first.time, title: first.time}, when(first.time)),
+            line.replaceChildren(eventTime(first),
                 element("span", {class: "who"}, requester(task)),
                 element("span", {class: "what"}, ...title(entries), error && element("small", {}, error)),
                 word ? state(word) : element("span"));

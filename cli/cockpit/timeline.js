@@ -29,11 +29,13 @@ const ms = (time) => (time ? Date.parse(time) : null);
  * @param {Recovery} recovery
  */
 function length(recovery) {
-    const times = recovery.vms.flatMap((vm) => PARTS.map((p) => ms(vm[p.until])));
+    const vms = [...recovery.vms, ...recovery.displaced];
+    const times = vms.flatMap((vm) => PARTS.map((p) => ms(vm[p.until])));
     const lost = Date.parse(recovery.lost);
     const known = Math.max(lost, ms(recovery.confirmed) || 0, ...times.map((t) => t || 0)) - lost;
+    const isOpen = !recovery.confirmed || vms.some((vm) => !vm.up && !vm.closed);
     // An unfinished recovery extends to now, but with a limit, so that a VM waiting for days does not shrink the rest.
-    const open = recovery.ended === null ? Math.min(Date.now() - lost, 3 * known + 10000) : 0;
+    const open = isOpen ? Math.min(Date.now() - lost, 3 * known + 10000) : 0;
 
     return Math.max(open, known, 100);
 }
@@ -61,7 +63,7 @@ const percent = (part, all) => `${Math.round(part / all * 100000) / 1000}%`;
 function line(vm, lost, all, y, height) {
     /** @type {SVGElement[]} */
     const bars = [];
-    let from = 0;
+    let from = Date.parse(vm.lost) - lost; // a displaced VM stopped later
 
     for (const [i, {part, until, label}] of PARTS.entries()) {
         if (!vm[until] && PARTS.slice(i).some((p) => vm[p.until])) {
@@ -69,7 +71,7 @@ function line(vm, lost, all, y, height) {
         }
         const end = ms(vm[until]), to = end === null ? all : Math.min(end - lost, all);
 
-        if (to > from) {
+        if (to > from && (end !== null || !vm.closed)) {
             const not = end === null ? ` so far; not finished: ${vm.error || vm.why || vm.state}` : "";
 
             bars.push(svg("rect", {
@@ -97,7 +99,8 @@ const order = (vm) => ms(vm.up) || ms(vm.started) || ms(vm.decided) || Infinity;
  * @param {string} label a description for screen readers
  */
 export function timeline(recovery, label) {
-    const vms = [...recovery.vms].sort((a, b) => order(a) - order(b) || a.vm.localeCompare(b.vm));
+    const vms = [...recovery.vms, ...recovery.displaced]
+        .sort((a, b) => order(a) - order(b) || a.vm.localeCompare(b.vm));
     const height = vms.length > NAMED_MAX ? THIN : HEIGHT, all = length(recovery), lost = Date.parse(recovery.lost);
     const every = step(all), bottom = AXIS + vms.length * height;
     /** @type {SVGElement[]} */

@@ -1,35 +1,45 @@
 /* view_events.js - #/events: the live, searchable audit trail, newest first. #/events/vm/NAME shows one VM's events. */
 import {Refusal, follow} from "./clusterctl.js";
 import {children, element} from "./dom.js";
-import {entryRow} from "./entries.js";
+import {entryRow, gapNotice} from "./entries.js";
 import {trouble} from "./hints.js";
 import {gently} from "./moments.js";
 import {counted} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
 import {live} from "./state.js";
 import {finishedOperations, groupIntoTasks, taskList} from "./tasks.js";
 
 const PAGE = 200;
+const KEPT = 100000; // more events would make the page slow
+const GAPS_SHOWN = 3;
 const DRAW_MS = 200;
 const RETRY_MS = 3000;
 const TYPING_MS = 300;
+
+/** @param {ClusterEvent} event a forced quorum reuses indexes */
+const keyOf = ({term, index, kind}) => `${term} ${index} ${kind}`;
 
 /** The matching tasks or entries, newest first. They are drawn a page at a time, because there may be very many. */
 function eventList() {
     const tasks = taskList(), entries = element("ol", {class: "events"}), count = element("p", {role: "status"});
     const more = element("button", {type: "button", hidden: true, onclick: older});
+    const notices = element("div");
     const drawEntries = children(entries, (/** @type {ClusterEvent} */ event) => ({element: entryRow(event)}));
     /** @type {ClusterEvent[]} oldest first */
     let events = [];
+    /** @type {ClusterEvent[]} */
+    let gaps = [];
     /** @type {Map<string, Operation>} */
     let finished = new Map();
-    let limit = PAGE, asTasks = true;
+    let limit = PAGE, asTasks = true, dropped = 0;
 
     function draw() {
         const all = asTasks ? groupIntoTasks(events, finished) : [], total = asTasks ? all.length : events.length;
 
         tasks.draw(all.slice(0, limit));
-        drawEntries(asTasks ? [] : events.slice(-limit).reverse().map((event) => [String(event.index), event]));
-        count.textContent = asTasks ? counted(total, "task") : counted(total, "event");
+        drawEntries(asTasks ? [] : events.slice(-limit).reverse().map((event) => [keyOf(event), event]));
+        count.textContent = counted(total, asTasks ? "task" : "event") +
+            (dropped > 0 ? `; ${counted(dropped, "older event")} not shown: use a filter, or clusterctl events` : "");
         more.hidden = total <= limit;
         more.textContent = `Show ${Math.min(total - limit, PAGE)} more`;
     }
@@ -43,21 +53,29 @@ function eventList() {
 
     new IntersectionObserver(([seen]) => seen.isIntersecting && older()).observe(more);
     return {
-        element: element("section", {}, count, tasks.element, entries, more),
+        element: element("section", {}, notices, count, tasks.element, entries, more),
         /** @param {ClusterEvent} event */
         add(event) {
             events.push(event);
+            if (events.length > KEPT) {
+                dropped += events.splice(0, KEPT / 10).length;
+            }
+            if (event.kind === "missing") {
+                gaps = [event, ...gaps].slice(0, GAPS_SHOWN); // the list has all of them
+                notices.replaceChildren(...gaps.map(gapNotice));
+            }
             drawSoon();
         },
         /** @param {boolean} groups whether the entries that follow are shown as tasks */
         clear(groups) {
-            [events, limit, asTasks] = [[], PAGE, groups];
+            [events, gaps, limit, asTasks, dropped] = [[], [], PAGE, groups, 0];
+            notices.replaceChildren();
             draw();
         },
-        updateResults: gently(async () => {
+        async updateResults() {
             finished = await finishedOperations();
             drawSoon();
-        }),
+        },
     };
 }
 
@@ -128,10 +146,12 @@ export const events = {
                     ...[...live.vms.keys()].slice(0, 1000).map((value) => element("option", {value})))),
             failed, list.element);
         begin();
-        list.updateResults();
+        const results = keepCurrent(list.updateResults);
+
         return {
-            update: (change) => change.operations.size > 0 && list.updateResults(),
+            update() {},
             close: () => {
+                results.close();
                 clearTimeout(timer);
                 source?.stop();
             },

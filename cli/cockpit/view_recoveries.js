@@ -1,9 +1,11 @@
-/* view_recoveries.js - #/recoveries: the recovery from each node loss, newest first, updated while in progress. */
+/* view_recoveries.js - #/recoveries: the recovery from each failure, newest first, updated while in progress. */
 import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
+import {gapNotice} from "./entries.js";
 import {trouble} from "./hints.js";
-import {gently, seconds, when} from "./moments.js";
-import {link, state} from "./parts.js";
+import {seconds, when} from "./moments.js";
+import {counted, link, remark, state} from "./parts.js";
+import {keepCurrent} from "./refresh.js";
 import {partLabel, timeline} from "./timeline.js";
 
 const DRAWN = 20;
@@ -22,6 +24,9 @@ const lasted = (from, to) => (from && to ? seconds(Date.parse(to) - Date.parse(f
 
 /** @param {Recovery} r */
 function beginning(r) {
+    if (r.room_for) {
+        return `Room was made for ${r.room_for} at ${when(r.lost)}`;
+    }
     if (r.vm) {
         return `${r.vm} stopped unexpectedly at ${when(r.lost)} on ${r.node}`;
     }
@@ -34,7 +39,8 @@ function beginning(r) {
         return `${r.node} went down at an unknown time, ${how} at ${when(r.lost)}`;
     }
     return `${r.node} lost at ${when(r.lost)}, ` + (r.confirmed ? `${how} after ${lasted(r.lost, r.confirmed)}`
-        : `power-off still not confirmed after ${lasted(r.lost, new Date().toISOString())}`);
+        : r.incomplete ? "outcome unknown"
+            : `power-off still not confirmed after ${lasted(r.lost, new Date().toISOString())}`);
 }
 
 /**
@@ -42,23 +48,30 @@ function beginning(r) {
  * @param {Recovery} r
  */
 function summary(r) {
-    const up = r.vms.filter((vm) => vm.up).length, n = r.vms.length;
-    const vms = n === 0 ? r.confirmed && ", no VMs needed a restart"
-        : `, ${up} of ${n} VM${n === 1 ? "" : "s"} up${r.ended && up > 0 ? ` after ${lasted(r.lost, r.ended)}` : ""}`;
+    const countUp = (/** @type {RecoveredVm[]} */ list) => list.filter((vm) => vm.up).length, up = countUp(r.vms);
+    const vms = r.vms.length === 0 ? r.confirmed && !r.room_for && ", no VMs needed a restart"
+        : `, ${up} of ${counted(r.vms.length, "VM")} up${r.ended && up > 0 ? ` after ${lasted(r.lost, r.ended)}` : ""}`;
+    const displaced = r.displaced.length > 0 &&
+        `, ${countUp(r.displaced)} of ${counted(r.displaced.length, "displaced VM")} up`;
     const slowest = r.slowest && `; slowest step: ${partLabel(r.slowest.part)} ` +
         `(${seconds(r.slowest.ms)}${r.slowest.vm ? `, ${r.slowest.vm}` : ""})`;
 
-    return beginning(r) + (vms || "") + (slowest || "");
+    return beginning(r) + (vms || "") + (displaced || "") + (slowest || "");
 }
 
 /** @param {RecoveredVm} vm */
 function row(vm) {
+    const word = vm.closed || (vm.displaced_by && vm.state === "waiting" ? "displaced" : vm.state);
+
     return element("tr", {},
-        element("th", {scope: "row"}, link("vm", vm.vm)), element("td", {}, state(vm.state)),
+        element("th", {scope: "row"}, vm.closed === "removed" ? vm.vm : link("vm", vm.vm), " ",
+            remark([vm.former_name && `formerly ${vm.former_name}`,
+                vm.displaced_by && `displaced by ${vm.displaced_by}`].filter(Boolean).join(", "))),
+        element("td", {}, state(word)),
         element("td", {}, vm.to ? link("node", vm.to) : "-"),
         ...[lasted(vm.confirmed, vm.decided), lasted(vm.decided, vm.started), lasted(vm.started, vm.up),
             lasted(vm.lost, vm.up)].map((text) => element("td", {class: "number"}, text)),
-        element("td", {}, vm.why, vm.error && element("p", {class: "hint"}, vm.error)));
+        element("td", {}, vm.why, vm.error !== vm.why && vm.error && element("p", {class: "hint"}, vm.error)));
 }
 
 /** @param {Recovery} r */
@@ -67,7 +80,7 @@ function table(r) {
 
     return element("div", {class: "wide"}, element("table", {},
         element("thead", {}, element("tr", {}, ...heads.map((h) => element("th", {scope: "col"}, h)))),
-        element("tbody", {}, ...r.vms.map(row))));
+        element("tbody", {}, ...[...r.vms, ...r.displaced].map(row))));
 }
 
 /**
@@ -99,16 +112,19 @@ function folded(title, open, draw, toggled = () => {}) {
 /** @param {Recovery} r */
 const keyOf = (r) => `${r.node} ${r.vm} ${r.lost}`;
 
+/** @param {Recovery} r whether its times still grow */
+const isOpen = (r) => r.ended === null && !r.incomplete;
+
 /** @type {View} */
 export const recoveries = {
     path: "recoveries",
     title: "Recoveries",
     listed: true,
     show(root) {
-        const list = element("div");
+        const list = element("div"), gaps = element("div");
         /** @type {Map<string, boolean>} which sections the user has opened or closed */
         const opened = new Map();
-        let goes = true, under = false, printed = "";
+        let printed = "";
 
         /** @param {Recovery} r @param {number} i */
         function draw(r, i) {
@@ -119,46 +135,37 @@ export const recoveries = {
                 element("p", {}, "Reason: ", r.why),
                 ...(r.error ? [element("p", {role: "alert"}, `Fencing attempts: ${r.fences}; last error: ${r.error}`)]
                     : []),
-                ...(r.vms.length === 0 ? [] : [
+                ...(r.vms.length + r.displaced.length === 0 ? [] : [
                     timeline(r, text),
-                    folded("Table view", opened.get(`${key} table`) ?? false, () => [table(r)], toggle(`${key} table`)),
+                    folded("Table view", opened.get(`${key} table`) ?? [...r.vms, ...r.displaced].some((vm) => !vm.up),
+                        () => [table(r)], toggle(`${key} table`)),
                 ]),
             ], toggle(key));
         }
 
-        const ask = gently(async () => {
-            /** @type {{recoveries: Recovery[]}} */
-            const answer = await call("events", "--recoveries").catch((error) => {
-                list.replaceChildren(trouble(error));
-                printed = "";
-                return {recoveries: []};
-            });
-            const all = answer.recoveries, text = JSON.stringify(all);
+        /** @param {RecoveryList} answer */
+        function drawAll(answer) {
+            const all = answer.recoveries, text = JSON.stringify(answer);
 
-            under = all.some((r) => r.ended === null);
-            if (!goes || (text === printed && !under) || (all.length === 0 && list.hasChildNodes())) {
+            if (text === printed && !all.some(isOpen)) {
                 return;
             }
             printed = text;
+            gaps.replaceChildren(...answer.gaps.map(gapNotice));
             list.replaceChildren(...(all.length === 0 ? [element("p", {}, "No recoveries have been recorded.")]
                 : all.slice(0, DRAWN).map(draw)));
             if (all.length > DRAWN) {
                 list.append(folded(`Older recoveries (${all.length - DRAWN})`, false,
                     () => all.slice(DRAWN).map((r) => draw(r, 1))));
             }
+        }
+
+        const load = () => call("events", "--recoveries").then(drawAll, (error) => {
+            list.replaceChildren(trouble(error));
+            printed = "";
         });
 
-        root.append(element("section", {}, element("h2", {}, "Recoveries"), list));
-        ask();
-        return {
-            update: (change) => {
-                if (under || change.nodes.size > 0 || change.vms.size > 0) {
-                    ask();
-                }
-            },
-            close: () => {
-                goes = false;
-            },
-        };
+        root.append(element("section", {}, element("h2", {}, "Recoveries"), gaps, list));
+        return {update() {}, close: keepCurrent(load).close};
     },
 };

@@ -20,7 +20,7 @@
 struct rows {
     struct json_object *page[PAGES_MAX];
     unsigned pages;
-    /* Audit trail index before which the next page is fetched; 0 if there are no older rows. */
+    /* The position before which the next page is fetched; 0 if there are no older rows. */
     int64_t before;
 };
 
@@ -66,6 +66,7 @@ static int fetch_next_event_page(struct cli *c, const struct search_request *w, 
     int rc;
 
     put_bool(args, "recoveries", true);
+    put_int(args, "since_ms", w->since_ms);
     if (rows->before != 0) {
         put_int(args, "before_index", rows->before);
     }
@@ -78,21 +79,28 @@ static int fetch_next_event_page(struct cli *c, const struct search_request *w, 
     return rc;
 }
 
-static int64_t oldest_row_time_ms(const struct rows *rows)
+static int compare_in_journal_order(const void *a, const void *b)
 {
-    struct json_object *page = rows->page[rows->pages - 1];
+    struct json_object *x = *(struct json_object *const *)a, *y = *(struct json_object *const *)b;
+    const char *key = out_int(x, "term") != out_int(y, "term") ? "term" : "index";
 
-    return out_length(page) == 0 ? 0 : out_time_ms(out_text(json_object_array_get_idx(page, 0), "time"));
+    return (out_int(x, key) > out_int(y, key)) - (out_int(x, key) < out_int(y, key));
 }
 
-static struct recoveries *build_recoveries_from_rows(const struct rows *rows)
+/* A replay may have stored rows late. GLib's sort is stable, so an entry's rows keep their order. */
+static struct recoveries *build_recoveries_from_rows(const struct rows *rows, const struct search_request *w)
 {
-    struct recoveries *r = recoveries_new(rows->before != 0);
+    struct recoveries *r = recoveries_new(rows->before != 0 || w->since_ms != 0);
+    g_autoptr(GPtrArray) all = g_ptr_array_new();
 
     for (unsigned p = rows->pages; p-- > 0;) {
         for (size_t i = 0; i < out_length(rows->page[p]); i++) {
-            recoveries_add_row(r, json_object_array_get_idx(rows->page[p], i));
+            g_ptr_array_add(all, json_object_array_get_idx(rows->page[p], i));
         }
+    }
+    g_ptr_array_sort(all, compare_in_journal_order);
+    for (guint i = 0; i < all->len; i++) {
+        recoveries_add_row(r, all->pdata[i]);
     }
     return r;
 }
@@ -112,11 +120,10 @@ static void add_waiting_vm_with_reason(struct cli *c, struct recoveries *r, stru
             (void)snprintf(why, sizeof why, "%.*s", (int)strcspn(text + 8, "\n"), text + 8);
         }
     }
-    recoveries_add_waiting_vm(r, out_text(vm, "name"), out_text(vm, "owner"), why);
+    recoveries_add_waiting_vm(r, vm, why);
 }
 
-/* Adds the VMs that should be running but are down. The audit trail has no rows for that, so this uses the
- * current state. */
+/* Adds the VMs that should be running but are down. Only the current state says why. */
 static void add_waiting_vms(struct cli *c, const struct search_request *w, struct recoveries *r,
                             struct json_object *vms)
 {
@@ -135,16 +142,10 @@ static void add_waiting_vms(struct cli *c, const struct search_request *w, struc
             if (n++ < WAITS_MAX) {
                 add_waiting_vm_with_reason(c, r, vm);
             } else {
-                recoveries_add_waiting_vm(r, out_text(vm, "name"), out_text(vm, "owner"), "");
+                recoveries_add_waiting_vm(r, vm, "");
             }
         }
     }
-}
-
-static bool no_more_event_pages_needed(const struct rows *rows, const struct search_request *w)
-{
-    return rows->before == 0 || rows->pages >= w->pages ||
-           (w->since_ms != 0 && oldest_row_time_ms(rows) < w->since_ms);
 }
 
 static struct json_object *search_recoveries(struct cli *c, const struct search_request *w, int *rc_out)
@@ -158,18 +159,18 @@ static struct json_object *search_recoveries(struct cli *c, const struct search_
         struct recoveries *r;
 
         *rc_out = fetch_next_event_page(c, w, &rows);
-        enough = *rc_out != 0 || no_more_event_pages_needed(&rows, w);
+        enough = *rc_out != 0 || rows.before == 0 || rows.pages >= w->pages;
         if (*rc_out != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
             continue; /* rebuilding the recoveries from all rows is slow, so skip it for most pages */
         }
-        r = build_recoveries_from_rows(&rows);
+        r = build_recoveries_from_rows(&rows, w);
         json_object_put(document);
-        document = recoveries_to_json(r, w->since_ms, w->node, w->vm);
+        document = recoveries_to_json(r, w->node, w->vm);
         enough = enough || out_length(out_get(document, "recoveries")) >= w->shown;
         if (enough) {
             add_waiting_vms(c, w, r, out_get(vms, "vms"));
             json_object_put(document);
-            document = recoveries_to_json(r, w->since_ms, w->node, w->vm);
+            document = recoveries_to_json(r, w->node, w->vm);
         }
         recoveries_free(r);
     }

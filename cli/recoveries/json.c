@@ -1,5 +1,5 @@
 /* json.c - converts recoveries to JSON, and finds the slowest step of each. */
-#include "recoveries/recoveries.h"
+#include "recoveries/impl.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -102,10 +102,11 @@ static void put_slowest_step(struct json_object *o, const struct recovery *v)
     const struct recovered *last = NULL;
     struct json_object *slowest = NULL;
 
-    for (unsigned i = 0; i < v->vms; i++) {
-        if (v->of[i].up_ms != 0 &&
-            (last == NULL || vm_usable_again_time_ms(&v->of[i]) > vm_usable_again_time_ms(last))) {
-            last = &v->of[i];
+    for (guint i = 0; i < v->vms->len; i++) {
+        const struct recovered *p = v->vms->pdata[i];
+
+        if (p->up_ms != 0 && (last == NULL || vm_usable_again_time_ms(p) > vm_usable_again_time_ms(last))) {
+            last = p;
         }
     }
     if (last != NULL && last->started_ms != 0) {
@@ -135,14 +136,19 @@ static void put_slowest_step(struct json_object *o, const struct recovery *v)
 
 static struct json_object *recovered_vm_json(const struct recovery *v, const struct recovered *p)
 {
+    static const char *const closed[] = {[CLOSED_NOT] = NULL,
+                                         [CLOSED_STOPPED] = "stopped",
+                                         [CLOSED_REMOVED] = "removed",
+                                         [CLOSED_UNKNOWN] = "unknown"};
+    const bool displaced = p->displaced_by[0] != '\0';
     struct json_object *o = json_object_new_object();
 
     put_text_or_null(o, "vm", p->vm);
     put_text_or_null(o, "from", p->from);
     put_text_or_null(o, "to", p->to);
-    put_time(o, "heard", v->heard_ms);
-    put_time(o, "lost", v->lost_ms);
-    put_time(o, "confirmed", v->confirmed_ms);
+    put_time(o, "heard", displaced ? 0 : v->heard_ms);
+    put_time(o, "lost", displaced ? p->displaced_ms : v->lost_ms);
+    put_time(o, "confirmed", displaced ? p->displaced_ms : v->confirmed_ms);
     put_time(o, "decided", p->decided_ms);
     put_time(o, "started", p->started_ms);
     put_time(o, "up", p->up_ms);
@@ -151,25 +157,52 @@ static struct json_object *recovered_vm_json(const struct recovery *v, const str
     put_text_or_null(o, "why", p->state == RECOVERED_UP || p->error[0] == '\0' ? p->place : p->error);
     put_int(o, "starts", p->starts);
     put_text_or_null(o, "error", p->error);
+    put_text_or_null(o, "closed", closed[p->closed]);
+    put_text_or_null(o, "displaced_by", p->displaced_by);
+    put_text_or_null(o, "former_name", p->former_name);
     return o;
 }
 
 static int64_t recovery_end_time_ms(const struct recovery *v)
 {
+    const GPtrArray *vms = v->room_for[0] != '\0' ? v->displaced : v->vms;
     int64_t ms = v->confirmed_ms;
 
-    for (unsigned i = 0; i < v->vms; i++) {
-        if (v->of[i].up_ms == 0 && !v->of[i].closed) {
+    for (guint i = 0; i < vms->len; i++) {
+        const struct recovered *p = vms->pdata[i];
+
+        if (p->closed == CLOSED_UNKNOWN || (p->up_ms == 0 && p->closed == CLOSED_NOT && !p->never_restarts)) {
             return 0;
         }
-        ms = v->of[i].up_ms > ms ? v->of[i].up_ms : ms;
+        ms = MAX(ms, p->up_ms);
     }
     return ms;
 }
 
+/* Orders VMs as their starts were decided. The others come last, because their index wraps around. */
+static int compare_by_decision(const void *a, const void *b)
+{
+    const struct recovered *x = *(struct recovered *const *)a, *y = *(struct recovered *const *)b;
+
+    if (x->decided_index == y->decided_index) {
+        return strcmp(x->vm, y->vm);
+    }
+    return x->decided_index - 1 < y->decided_index - 1 ? -1 : 1;
+}
+
+static void put_vms(struct json_object *o, const char *key, const struct recovery *v, GPtrArray *vms)
+{
+    struct json_object *list = put_list(o, key);
+
+    g_ptr_array_sort(vms, compare_by_decision);
+    for (guint i = 0; i < vms->len; i++) {
+        append_json(list, recovered_vm_json(v, vms->pdata[i]));
+    }
+}
+
 static struct json_object *recovery_json(const struct recovery *v)
 {
-    struct json_object *o = json_object_new_object(), *vms = json_object_new_array();
+    struct json_object *o = json_object_new_object();
 
     put_text_or_null(o, "node", v->node);
     put_text_or_null(o, "vm", v->vm);
@@ -185,43 +218,45 @@ static struct json_object *recovery_json(const struct recovery *v)
     put_time(o, "back", v->back_ms);
     put_time(o, "ended", recovery_end_time_ms(v));
     put_slowest_step(o, v);
-    put_json(o, "vms", vms);
-    for (unsigned i = 0; i < v->vms; i++) {
-        append_json(vms, recovered_vm_json(v, &v->of[i]));
-    }
+    put_vms(o, "vms", v, v->vms);
+    put_vms(o, "displaced", v, v->displaced);
+    put_text_or_null(o, "room_for", v->room_for);
+    put_bool(o, "incomplete", v->incomplete);
     return o;
 }
 
-static bool recovery_involves_node_and_vm(const struct recovery *v, const char *node, const char *vm)
+static gboolean is_vm(const void *entry, const void *name)
 {
-    bool there = vm == NULL, ours = node == NULL || strcmp(v->node, node) == 0;
+    const struct recovered *p = entry;
 
-    for (unsigned i = 0; i < v->vms; i++) {
-        there = there || strcmp(v->of[i].vm, vm) == 0;
-        ours = ours || strcmp(v->of[i].to, node) == 0;
-    }
-    return there && ours;
+    return strcmp(p->vm, name) == 0 || strcmp(p->former_name, name) == 0;
 }
 
-static int compare_recoveries_newest_first(const void *a, const void *b)
+static gboolean was_on_node(const void *entry, const void *name)
 {
-    struct json_object *const *x = a, *const *y = b;
+    const struct recovered *p = entry;
 
-    return strcmp(get_text(*y, "lost"), get_text(*x, "lost"));
+    return strcmp(p->from, name) == 0 || strcmp(p->to, name) == 0;
 }
 
-struct json_object *recoveries_to_json(const struct recoveries *r, int64_t since_ms, const char *node,
-                                       const char *vm)
+static bool any_vm(const struct recovery *v, GEqualFunc matches, const char *name)
 {
-    struct json_object *document = json_object_new_object(), *list = json_object_new_array();
-    const struct recovery *v;
+    return g_ptr_array_find_with_equal_func(v->vms, name, matches, NULL) ||
+           g_ptr_array_find_with_equal_func(v->displaced, name, matches, NULL);
+}
 
-    put_json(document, "recoveries", list);
-    for (unsigned i = 0; (v = recoveries_get_by_index(r, i)) != NULL; i++) {
-        if (v->lost_ms >= since_ms && recovery_involves_node_and_vm(v, node, vm)) {
+struct json_object *recoveries_to_json(const struct recoveries *r, const char *node, const char *vm)
+{
+    struct json_object *document = json_object_new_object(), *list = put_list(document, "recoveries");
+
+    for (guint i = r->all->len; i-- > 0;) {
+        const struct recovery *v = r->all->pdata[i];
+
+        if ((node == NULL || strcmp(v->node, node) == 0 || any_vm(v, was_on_node, node)) &&
+            (vm == NULL || any_vm(v, is_vm, vm))) {
             append_json(list, recovery_json(v));
         }
     }
-    json_object_array_sort(list, compare_recoveries_newest_first);
+    put_json(document, "gaps", json_object_get(r->gaps));
     return document;
 }

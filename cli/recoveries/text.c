@@ -48,7 +48,9 @@ static void print_failure_summary(FILE *f, struct json_object *recovery)
 {
     const char *lost = out_text(recovery, "lost"), *node = out_text(recovery, "node");
 
-    if (!out_is_null(recovery, "vm")) {
+    if (!out_is_null(recovery, "room_for")) {
+        fprintf(f, "room was made for VM %s at %s", out_text(recovery, "room_for"), out_when(lost));
+    } else if (!out_is_null(recovery, "vm")) {
         fprintf(f, "VM %s stopped unexpectedly at %s on %s", out_text(recovery, "vm"), out_when(lost), node);
     } else if (strcmp(out_text(recovery, "how"), "ended") == 0) {
         fprintf(f, "VMs on %s had stopped for an unknown reason; detected at %s", node, out_when(lost));
@@ -61,7 +63,7 @@ static void print_failure_summary(FILE *f, struct json_object *recovery)
             fprintf(f, " (%s after the last contact)", out_lasted(out_text(recovery, "heard"), lost));
         }
         if (out_is_null(recovery, "confirmed")) {
-            fprintf(f, ", not confirmed off yet");
+            fprintf(f, out_bool(recovery, "incomplete") ? ", outcome unknown" : ", not confirmed off yet");
         } else {
             fprintf(f, ", %s after %s", down_confirmation_method_text(recovery),
                     out_lasted(lost, out_text(recovery, "confirmed")));
@@ -72,7 +74,7 @@ static void print_failure_summary(FILE *f, struct json_object *recovery)
 /* Prints, for example, ", 12 of 12 VMs up after 9.4 s". */
 static void print_count_of_vms_up(FILE *f, struct json_object *recovery)
 {
-    struct json_object *vms = out_get(recovery, "vms");
+    struct json_object *vms = out_get(recovery, "vms"), *displaced = out_get(recovery, "displaced");
     size_t n = out_length(vms);
 
     if (n > 0) {
@@ -80,8 +82,12 @@ static void print_count_of_vms_up(FILE *f, struct json_object *recovery)
         if (!out_is_null(recovery, "ended") && count_vms_up(vms) > 0) {
             fprintf(f, " after %s", out_lasted(out_text(recovery, "lost"), out_text(recovery, "ended")));
         }
-    } else if (!out_is_null(recovery, "confirmed")) {
+    } else if (!out_is_null(recovery, "confirmed") && out_is_null(recovery, "room_for")) {
         fprintf(f, ", no VMs to restart");
+    }
+    if (out_length(displaced) > 0) {
+        fprintf(f, ", %u of %zu displaced VM%s up", count_vms_up(displaced), out_length(displaced),
+                out_length(displaced) == 1 ? "" : "s");
     }
 }
 
@@ -136,10 +142,38 @@ static void print_step_durations(FILE *f, struct json_object *vm)
     }
 }
 
+static const char *vm_state_text(struct json_object *vm)
+{
+    if (!out_is_null(vm, "closed")) {
+        return out_text(vm, "closed");
+    }
+    return !out_is_null(vm, "displaced_by") && strcmp(out_text(vm, "state"), "waiting") == 0
+               ? "displaced"
+               : out_text(vm, "state");
+}
+
+/* Returns the recovery's VMs, followed by the displaced ones. The caller owns the list. */
+static struct json_object *list_all_vms(struct json_object *recovery)
+{
+    static const char *const keys[] = {"vms", "displaced"};
+    struct json_object *all = json_object_new_array();
+
+    for (size_t k = 0; k < G_N_ELEMENTS(keys); k++) {
+        for (size_t i = 0; i < out_length(out_get(recovery, keys[k])); i++) {
+            append_json(all, json_object_get(json_object_array_get_idx(out_get(recovery, keys[k]), i)));
+        }
+    }
+    return all;
+}
+
 /* Prints, for example, "; up on node2 after 4.1 s", followed by the duration of each step. */
 static void print_vm_outcome(FILE *f, struct json_object *recovered_vm, struct json_object *slowest_step)
 {
-    if (!out_is_null(recovered_vm, "up")) {
+    if (!out_is_null(recovered_vm, "displaced_by") && !out_is_null(recovered_vm, "up")) {
+        fprintf(f, "; displaced by %s, and up on %s after %s", out_text(recovered_vm, "displaced_by"),
+                out_text(recovered_vm, "to"),
+                out_lasted(out_text(recovered_vm, "lost"), out_text(recovered_vm, "up")));
+    } else if (!out_is_null(recovered_vm, "up")) {
         fprintf(f, "; up on %s after %s", out_text(recovered_vm, "to"),
                 out_lasted(out_text(recovered_vm, "lost"), out_text(recovered_vm, "up")));
         print_step_durations(f, recovered_vm);
@@ -149,15 +183,15 @@ static void print_vm_outcome(FILE *f, struct json_object *recovered_vm, struct j
             fprintf(f, "; to speed this up: %s", out_text(slowest_step, "hint"));
         }
     } else {
-        fprintf(f, "; %s%s%s", out_text(recovered_vm, "state"), out_is_null(recovered_vm, "why") ? "" : ": ",
+        fprintf(f, "; %s%s%s", vm_state_text(recovered_vm), out_is_null(recovered_vm, "why") ? "" : ": ",
                 out_is_null(recovered_vm, "why") ? "" : out_text(recovered_vm, "why"));
     }
 }
 
 char *recoveries_format_latest_summary(struct json_object *document, const char *vm)
 {
-    struct json_object *v = json_object_array_get_idx(out_get(document, "recoveries"), 0),
-                       *vms = out_get(v, "vms");
+    struct json_object *v = json_object_array_get_idx(out_get(document, "recoveries"), 0);
+    AUTO_JSON struct json_object *vms = list_all_vms(v);
     size_t size;
     char *text = NULL;
     FILE *f = v != NULL ? open_memstream(&text, &size) : NULL;
@@ -197,6 +231,29 @@ static bool any_guest_agent_responded(struct json_object *vms)
     return false;
 }
 
+static void append_remark(GString *text, const char *before, struct json_object *vm, const char *key)
+{
+    if (!out_is_null(vm, key)) {
+        g_string_append_printf(text, "%s%s%s", text->len > 0 ? "; " : "", before, out_text(vm, key));
+    }
+}
+
+static void add_reason_cell(struct table *t, struct json_object *vm)
+{
+    g_autoptr(GString) text = g_string_new(NULL);
+
+    append_remark(text, "formerly ", vm, "former_name");
+    /* The reason of a VM that is still displaced says so itself. */
+    if (out_is_null(vm, "why") || strcmp(vm_state_text(vm), "displaced") != 0) {
+        append_remark(text, "displaced by ", vm, "displaced_by");
+    }
+    append_remark(text, "", vm, "why");
+    if (!out_is_null(vm, "up")) {
+        append_remark(text, "before that: ", vm, "error");
+    }
+    table_cell(t, "%s", text->str);
+}
+
 static void print_recovered_vm_table(struct json_object *vms)
 {
     static const char *const titles[] = {"VM",    "STATE", "NODE",       "PLACEMENT", "QUEUED",
@@ -213,7 +270,7 @@ static void print_recovered_vm_table(struct json_object *vms)
         struct json_object *o = json_object_array_get_idx(vms, i);
 
         table_cell(t, "%s", out_text(o, "vm"));
-        table_cell(t, "%s", out_text(o, "state"));
+        table_cell(t, "%s", vm_state_text(o));
         table_cell(t, "%s", out_text(o, "to"));
         table_cell(t, "%s", duration_between(o, "confirmed", "decided"));
         table_cell(t, "%s", duration_between(o, "decided", "started"));
@@ -222,9 +279,32 @@ static void print_recovered_vm_table(struct json_object *vms)
         if (guests) {
             table_cell(t, "%s", duration_between(o, "up", "guest"));
         }
-        table_cell(t, "%s", out_is_null(o, "why") ? "" : out_text(o, "why"));
+        add_reason_cell(t, o);
     }
     table_print(t, 2);
+}
+
+void recoveries_print_gap_advice(struct json_object *event, int indent)
+{
+    struct json_object *gap = out_get(event, "gap");
+
+    printf("%*s", indent, "");
+    if (!out_is_null(gap, "from")) {
+        printf("from %s ", out_when(out_text(gap, "from")));
+    }
+    if (!out_is_null(gap, "until")) {
+        printf("until %s; ", out_when(out_text(gap, "until")));
+    }
+    printf("run the command on another node\n");
+}
+
+static void print_gaps(struct json_object *gaps)
+{
+    for (size_t i = 0; i < out_length(gaps); i++) {
+        printf("%swarning: this report may be incomplete: %s\n", i == 0 ? "\n" : "",
+               out_text(json_object_array_get_idx(gaps, i), "text"));
+        recoveries_print_gap_advice(json_object_array_get_idx(gaps, i), 2);
+    }
 }
 
 void recoveries_print(struct json_object *document)
@@ -236,6 +316,7 @@ void recoveries_print(struct json_object *document)
     }
     for (size_t i = out_length(list); i-- > 0;) {
         struct json_object *v = json_object_array_get_idx(list, i);
+        AUTO_JSON struct json_object *vms = list_all_vms(v);
 
         printf("%s", colour(COLOUR_BOLD));
         print_failure_summary(stdout, v);
@@ -251,11 +332,12 @@ void recoveries_print(struct json_object *document)
         if (!out_is_null(out_get(v, "slowest"), "hint")) {
             printf("  to speed this up: %s\n", out_text(out_get(v, "slowest"), "hint"));
         }
-        if (out_length(out_get(v, "vms")) > 0) {
-            print_recovered_vm_table(out_get(v, "vms"));
+        if (out_length(vms) > 0) {
+            print_recovered_vm_table(vms);
         }
         if (i > 0) {
             printf("\n");
         }
     }
+    print_gaps(out_get(document, "gaps"));
 }

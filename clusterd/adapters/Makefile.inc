@@ -37,7 +37,10 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/slow_call.c clusterd/adapters/slow_call.h \
 	clusterd/adapters/store/db.c clusterd/adapters/store/db.h \
 	clusterd/adapters/store/history.c clusterd/adapters/store/history.h \
+	clusterd/adapters/store/history_gaps.c \
+	clusterd/adapters/store/history_impl.h \
 	clusterd/adapters/store/history_read.c \
+	clusterd/adapters/store/history_since.c \
 	clusterd/adapters/store/mark.c clusterd/adapters/store/mark.h \
 	clusterd/adapters/store/rows.c clusterd/adapters/store/rows.h \
 	clusterd/adapters/store/store.c clusterd/adapters/store/store.h \

@@ -31,7 +31,7 @@ struct message_port {
 #define HISTORY_KIND_VM_CHANGE "vm-change"
 
 struct history_range {
-    uint64_t first, last;      /* journal entries */
+    uint64_t first, last;      /* journal entries; history_add() finds `first` if it is 0 */
     int64_t from_ms, until_ms; /* 0: unknown */
     char cause[16];            /* "snapshot", "not-written", "pruned" or "begins-later" */
 };
@@ -54,7 +54,7 @@ struct history_filter {
     int64_t since_ms;      /* 0: any */
     const char *vm, *node; /* NULL: any */
     const char *search;    /* NULL: any; those that have it in a text or a name, in any case */
-    bool recoveries;       /* those that tell how losses went; vm, node and search do not count then */
+    bool recoveries;       /* those that tell how losses went; vm, node and search must be NULL then */
     unsigned limit; /* the newest `limit` rows of those (the oldest behind after_index), oldest first */
     uint64_t *more; /* may be NULL; gets the position for the next read; 0: there are no older rows */
     /* If not NULL, history_read() may return STORE_LATER. It then delivers the rows later, and finally calls

@@ -38,6 +38,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/consensus/status.c clusterd/shell/consensus/status.h \
 	clusterd/shell/consensus/trail.c clusterd/shell/consensus/trail.h \
 	clusterd/shell/consensus/trail_fields.c clusterd/shell/consensus/trail_fields.h \
+	clusterd/shell/consensus/trail_vms.c clusterd/shell/consensus/trail_vms.h \
 	clusterd/shell/consensus/witness.c clusterd/shell/consensus/witness.h \
 	clusterd/shell/host/address.c clusterd/shell/host/address.h \
 	clusterd/shell/host/bridges.c clusterd/shell/host/bridges.h \

@@ -123,6 +123,7 @@ static void on_state_replaced(void *ctx)
 
     sh->replica.renewals++;
     sh->other_disks.requested_at = 0; /* it has missed commands */
+    trail_on_state_replaced(&sh->trail);
     counts_on_state_replaced(&sh->counts);
     digest_on_state_replaced(&sh->digest);
     decider_wake(&sh->decider);
@@ -443,6 +444,7 @@ void shell_free(struct shell *sh)
         runs_fini(&sh->runs);
         proposals_fini(&sh->proposals);
         driver_fini(&sh->driver);
+        trail_fini(&sh->trail);
         witness_fini(&sh->witness);
         persist_fini(&sh->persist);
         presence_fini(&sh->presence);

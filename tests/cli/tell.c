@@ -65,7 +65,7 @@ int main(int argc, char **argv)
         json_object_put(e);
     }
     fclose(f);
-    document = recoveries_to_json(r, 0, NULL, NULL);
+    document = recoveries_to_json(r, NULL, NULL);
     recoveries_print(document);
     json_object_put(document);
     recoveries_free(r);

@@ -5,6 +5,7 @@
 
 #include "adapters/store/history.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -25,19 +26,23 @@ static struct history_row row(uint64_t index, int64_t time_ms, const char *vm)
 struct seen {
     unsigned n;
     uint64_t first, last;
-    char text[512]; /* of the last */
+    unsigned gaps;            /* these are not counted in `n` */
+    struct history_range gap; /* the last one */
 };
 
 static void on_row(void *ctx, const struct history_row *r)
 {
     struct seen *s = ctx;
 
+    if (r->gap.last != 0) {
+        s->gaps++;
+        s->gap = r->gap;
+        return;
+    }
     if (s->n++ == 0) {
         s->first = r->index;
     }
-    assert_true(r->index >= s->last);
     s->last = r->index;
-    (void)snprintf(s->text, sizeof s->text, "%s", r->text);
 }
 
 static struct seen look(const struct store_port *port, const struct history_filter *f)
@@ -46,6 +51,39 @@ static struct seen look(const struct store_port *port, const struct history_filt
 
     assert_int_equal(port->history_read(port->ctx, f, on_row, &s), 0);
     return s;
+}
+
+static void add_rows(const struct store_port *port, uint64_t first, uint64_t last, int64_t time_ms)
+{
+    for (uint64_t i = first; i <= last; i++) {
+        struct history_row r = row(i, time_ms, "web1");
+
+        assert_int_equal(port->history_add(port->ctx, &r), 0);
+    }
+}
+
+static unsigned count_in_pages(const struct store_port *port, int64_t since_ms, unsigned *reads)
+{
+    uint64_t more = 0;
+    unsigned rows = 0;
+
+    *reads = 0;
+    do {
+        rows += look(port,
+                     &(struct history_filter){
+                         .limit = 500, .since_ms = since_ms, .before_index = more, .more = &more})
+                    .n;
+        ++*reads;
+    } while (more != 0);
+    return rows;
+}
+
+static void expect_gap(struct seen s, uint64_t first, uint64_t last, const char *cause)
+{
+    assert_int_equal(s.gaps, 1);
+    assert_int_equal(s.gap.first, first);
+    assert_int_equal(s.gap.last, last);
+    assert_string_equal(s.gap.cause, cause);
 }
 
 static void the_trail_is_kept(void **state)
@@ -67,9 +105,9 @@ static void the_trail_is_kept(void **state)
     assert_int_equal(s.n, 1000);
     s = look(&port, &(struct history_filter){.limit = 10});
     assert_int_equal(s.first, 991);
-    s = look(&port, &(struct history_filter){.limit = 5000, .after_index = 990});
+    s = look(&port, &(struct history_filter){.limit = 5000, .after_index = 991});
     assert_int_equal(s.n, 10);
-    s = look(&port, &(struct history_filter){.limit = 10, .after_index = 500}); /* who follows misses none */
+    s = look(&port, &(struct history_filter){.limit = 10, .after_index = 501}); /* who follows misses none */
     assert_int_equal(s.first, 501);
     s = look(&port, &(struct history_filter){.limit = 10, .before_index = 501});
     assert_int_equal(s.first, 491);
@@ -127,9 +165,9 @@ static void the_trail_is_searched_in_pieces(void **state)
     assert_int_equal(s.n, 1);
     assert_int_equal(s.first, 3);
     f = (struct history_filter){
-        .limit = 100, .search = "web1", .vm = "web1", .after_index = 5, .more = &more};
+        .limit = 100, .search = "web1", .vm = "web1", .after_index = 6, .more = &more};
     assert_int_equal(look(&port, &f).n, 100);
-    assert_int_equal(more, 105);
+    assert_int_equal(more, 106);
     store_free(st);
 }
 
@@ -354,8 +392,138 @@ static void a_gap_is_told(void **state)
     assert_false(store_flush(st));
     assert_null(port.history_error(port.ctx));
     s = look(&port, &(struct history_filter){.limit = 500});
-    assert_int_equal(s.n, HISTORY_PENDING_MAX + 1);
-    assert_string_equal(s.text, "events 65 to 200 were not recorded on this node");
+    assert_int_equal(s.n, HISTORY_PENDING_MAX);
+    expect_gap(s, 65, 200, "not-written");
+    add_rows(&port, 150, 201, 1); /* a replay from a snapshot closes a part of it */
+    expect_gap(look(&port, &(struct history_filter){.limit = 500}), 65, 149, "not-written");
+    store_free(st);
+}
+
+/* Rows get these times if the clock was set back, was wrong for a while, or for a cluster's first entry. */
+static void wrong_times_hide_no_rows(void **state)
+{
+    const int64_t hour = 3600000, now = g_get_real_time() / 1000;
+    struct store_port port;
+    struct store *st = start_store(&port);
+    unsigned reads;
+
+    (void)state;
+    add_rows(&port, 2, 10, now - 90 * hour);
+    add_rows(&port, 11, 12, now + 90 * hour); /* these are in the period, but the next ones are not */
+    add_rows(&port, 13, 20000, now - 80 * hour);
+    add_rows(&port, 20001, 20100, now - hour);
+    add_rows(&port, 1, 1, 0);
+    add_rows(&port, 20101, 23000, 1000);
+    add_rows(&port, 23001, 23010, now);
+    assert_int_equal(count_in_pages(&port, now - 2 * hour, &reads), 2 + 3011);
+    assert_int_equal(count_in_pages(&port, now - 100 * hour, &reads), 23010);
+    assert_int_equal(count_in_pages(&port, now - 1000, &reads), 2 + 10);
+    assert_in_range(reads, 1, 3); /* the old rows are not searched */
+
+    while (port.history_trim(port.ctx, 1, 256, now)) {
+    }
+    assert_int_equal(count_in_pages(&port, 1, &reads), 3011);
+    store_free(st);
+}
+
+static void the_first_entry_has_the_time_of_the_second(void **state)
+{
+    struct store_port port;
+    struct store *st = start_store(&port);
+    const int64_t now = INT64_C(1000) * 86400000;
+
+    (void)state;
+    add_rows(&port, 1, 1, 0);
+    add_rows(&port, 2, 3, now);
+    assert_false(port.history_trim(port.ctx, 90, 256, now));
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 10, .since_ms = now}).n, 3);
+    store_free(st);
+}
+
+static void indexes_that_a_forced_quorum_reuses_are_followed(void **state)
+{
+    struct store_port port;
+    struct store *st = start_store(&port);
+    struct history_row r = row(5, 1, "web1");
+    uint64_t end = 0;
+    unsigned reads;
+
+    (void)state;
+    add_rows(&port, 1, 600, 1);
+    (void)look(&port, &(struct history_filter){.limit = 1, .after_index = 1000, .more = &end});
+    r.term = 1000;
+    assert_int_equal(port.history_add(port.ctx, &r), 0);
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 10, .after_index = end}).last, 5);
+    assert_int_equal(count_in_pages(&port, 0, &reads), 601);
+    store_free(st);
+}
+
+static void load_snapshot(const struct store_port *port, uint64_t index, int64_t time_ms)
+{
+    const struct history_row r = {.term = 1,
+                                  .gap = {.last = index, .until_ms = time_ms, .cause = "snapshot"}};
+
+    assert_int_equal(port->history_add(port->ctx, &r), 0);
+}
+
+static void a_snapshot_of_unknown_entries_is_a_gap(void **state)
+{
+    struct store_port port;
+    struct store *st = start_store(&port);
+    struct seen s;
+
+    (void)state;
+    add_rows(&port, 1, 20, 1000);
+    load_snapshot(&port, 15, 1000); /* the daemon has restarted */
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 50}).gaps, 0);
+    load_snapshot(&port, 90, 5000);
+    load_snapshot(&port, 90, 5000);
+    add_rows(&port, 91, 95, 6000);
+    s = look(&port, &(struct history_filter){.limit = 50, .vm = "db1"});
+    expect_gap(s, 21, 90, "snapshot");
+    assert_int_equal(s.gap.from_ms, 1000);
+    expect_gap(look(&port, &(struct history_filter){.limit = 50, .recoveries = true}), 21, 90, "snapshot");
+    expect_gap(look(&port, &(struct history_filter){.limit = 50, .after_index = 21}), 21, 90, "snapshot");
+    expect_gap(look(&port, &(struct history_filter){.limit = 50, .since_ms = 4000}), 21, 90, "snapshot");
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 50, .since_ms = 5500}).gaps, 0);
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 50, .before_index = 21}).gaps, 0);
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 3}).gaps, 0);
+    store_free(st);
+}
+
+static void routine_entries_before_an_own_snapshot_are_no_gap(void **state)
+{
+    struct history h;
+    char note[PATH_MAX], directory[PATH_MAX];
+    struct history_row r = row(1, 1, "web1"), loaded = {.term = 1, .gap = {.last = 50, .cause = "snapshot"}};
+    struct seen s = {0};
+
+    (void)state;
+    sub(directory, ".");
+    assert_int_equal(history_open(&h, directory, note, NULL), 0);
+    assert_int_equal(history_add(&h, &r, NULL), 0);
+    assert_int_equal(history_sync(&h, 50, NULL), 0);
+    assert_int_equal(history_add(&h, &loaded, NULL), 0);
+    assert_int_equal(history_read(&h, &(struct history_filter){.limit = 5}, on_row, &s, NULL), 0);
+    assert_int_equal(s.gaps, 0);
+    history_close(&h);
+}
+
+static void a_missing_beginning_is_a_gap_for_reads_that_reach_it(void **state)
+{
+    struct store_port port;
+    struct store *st = start_store(&port);
+    const int64_t day = 86400000;
+
+    (void)state;
+    add_rows(&port, 40, 49, day); /* the file was replaced */
+    add_rows(&port, 50, 59, 10 * day);
+    add_rows(&port, 60, 69, 11 * day);
+    expect_gap(look(&port, &(struct history_filter){.limit = 50}), 1, 39, "begins-later");
+    assert_false(port.history_trim(port.ctx, 5, 256, 11 * day));
+    add_rows(&port, 45, 49, day); /* a replay does not bring them back */
+    expect_gap(look(&port, &(struct history_filter){.limit = 50, .since_ms = 9 * day}), 1, 49, "pruned");
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 50, .since_ms = 11 * day}).gaps, 0);
     store_free(st);
 }
 
@@ -373,6 +541,12 @@ int main(void)
         T(a_damaged_trail_is_begun_anew),
         T(another_cluster_begins_another_trail),
         T(a_gap_is_told),
+        T(wrong_times_hide_no_rows),
+        T(the_first_entry_has_the_time_of_the_second),
+        T(indexes_that_a_forced_quorum_reuses_are_followed),
+        T(a_snapshot_of_unknown_entries_is_a_gap),
+        T(routine_entries_before_an_own_snapshot_are_no_gap),
+        T(a_missing_beginning_is_a_gap_for_reads_that_reach_it),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -433,7 +433,9 @@ static void rows_beyond_the_limit_leave_a_note(void **state)
     }
     begin_read(&r);
     run_until(&r.answers, 1);
-    assert_string_equal(r.last.text, "events 16385 to 16394 were not recorded on this node");
+    assert_string_equal(r.last.text,
+                        "events 16385 to 16394 are missing on this node, because it could not write "
+                        "them: the system disk is slow or hung");
     end();
     model_fini(m);
 }

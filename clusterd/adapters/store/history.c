@@ -1,7 +1,8 @@
-#include "adapters/store/history.h"
+#include "adapters/store/history_impl.h"
 
 #include "common/rc.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +22,63 @@ static const struct db_kind history_kind = {
               "CREATE INDEX history_vm ON history (vm) WHERE vm <> '';"
               "CREATE INDEX history_node ON history (node) WHERE node <> ''",
 };
+
+int history_exec(struct history *h, const char *format, ...)
+{
+    g_autofree char *sql = NULL;
+    va_list numbers;
+
+    va_start(numbers, format);
+    sql = g_strdup_vprintf(format, numbers);
+    va_end(numbers);
+    return db_exec(&h->db, sql);
+}
+
+int history_get_number(struct history *h, int64_t *out, const char *format, ...)
+{
+    g_autofree char *sql = NULL;
+    va_list numbers;
+
+    va_start(numbers, format);
+    sql = g_strdup_vprintf(format, numbers);
+    va_end(numbers);
+    return db_get_number(&h->db, sql, out);
+}
+
+int history_prepare(struct history *h, sqlite3_stmt **stmt, const char *format, ...)
+{
+    g_autofree char *sql = NULL;
+    va_list numbers;
+
+    va_start(numbers, format);
+    sql = g_strdup_vprintf(format, numbers);
+    va_end(numbers);
+    return sqlite3_prepare_v2(h->db.h, sql, -1, stmt, NULL);
+}
+
+void history_copy_column(sqlite3_stmt *stmt, int column, char *out, size_t size)
+{
+    const unsigned char *text = sqlite3_column_text(stmt, column);
+
+    (void)g_strlcpy(out, text != NULL ? (const char *)text : "", size);
+}
+
+/* Earlier releases ignore these tables, so the format number is the same. */
+static int create_side_tables(struct history *h)
+{
+    int code =
+        db_exec(&h->db, "BEGIN; CREATE TABLE IF NOT EXISTS vm_changes (idx INTEGER, term INTEGER, vm TEXT,"
+                        " node TEXT NOT NULL, fields TEXT NOT NULL, PRIMARY KEY (idx, term, vm))"
+                        " WITHOUT ROWID");
+
+    if (code == SQLITE_OK) {
+        code = gaps_create_tables(h);
+    }
+    if (code == SQLITE_OK) {
+        code = period_create_table(h);
+    }
+    return code == SQLITE_OK ? db_exec(&h->db, "COMMIT") : code;
+}
 
 /* LEGACY: files of 1.0.0 and earlier lack the column, but have the same format number. */
 static int add_fields_column(struct history *h)
@@ -49,6 +107,9 @@ static int open_file(struct history *h, struct err *err)
     if (code == SQLITE_OK) {
         code = history_list(h);
     }
+    if (code == SQLITE_OK) {
+        code = create_side_tables(h);
+    }
     if (code != SQLITE_OK) {
         rc = db_fail(&h->db, code, "opening", err);
         db_close(&h->db);
@@ -59,7 +120,8 @@ static int open_file(struct history *h, struct err *err)
 static void close_file(struct history *h)
 {
     (void)sqlite3_finalize(h->insert);
-    h->insert = NULL;
+    (void)sqlite3_finalize(h->insert_vm_change);
+    h->insert = h->insert_vm_change = NULL;
     db_close(&h->db);
 }
 
@@ -111,7 +173,7 @@ void history_close(struct history *h)
     h->pending = NULL;
 }
 
-static int insert(struct history *h, const struct history_row *row)
+static int insert_event(struct history *h, const struct history_row *row)
 {
     int code = db_prepare(&h->db, &h->insert,
                           "INSERT OR IGNORE INTO history (time_ms, term, idx, op, kind, node, vm, text, why,"
@@ -133,23 +195,31 @@ static int insert(struct history *h, const struct history_row *row)
     return db_run(h->insert);
 }
 
-void history_describe_gap(const struct history_gap *gap, const char *why, struct history_row *row)
+static int insert_vm_change(struct history *h, const struct history_row *row)
 {
-    *row = gap->first;
-    row->vm[0] = row->node[0] = row->fields[0] = '\0';
-    row->op = 0;
-    (void)snprintf(row->kind, sizeof row->kind, "missing");
-    (void)snprintf(row->text, sizeof row->text, "events %llu to %llu were not recorded on this node",
-                   (unsigned long long)gap->first.index, (unsigned long long)gap->last);
-    (void)snprintf(row->why, sizeof row->why, "%s", why);
+    int code = db_prepare(&h->db, &h->insert_vm_change,
+                          "INSERT OR IGNORE INTO vm_changes VALUES (?1, ?2, ?3, ?4, ?5)");
+
+    if (code != SQLITE_OK) {
+        return code;
+    }
+    (void)sqlite3_bind_int64(h->insert_vm_change, 1, (int64_t)row->index);
+    (void)sqlite3_bind_int64(h->insert_vm_change, 2, (int64_t)row->term);
+    (void)sqlite3_bind_text(h->insert_vm_change, 3, row->vm, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_text(h->insert_vm_change, 4, row->node, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_text(h->insert_vm_change, 5, row->fields, -1, SQLITE_STATIC);
+    return db_run(h->insert_vm_change);
 }
 
-void history_extend_gap(struct history_gap *gap, const struct history_row *row)
+static int insert(struct history *h, const struct history_row *row)
 {
-    if (gap->last == 0) {
-        gap->first = *row;
+    if (row->gap.last != 0) {
+        return gaps_insert(h, row);
     }
-    gap->last = row->index;
+    if ((int64_t)row->index <= h->pruned) {
+        return SQLITE_OK;
+    }
+    return strcmp(row->kind, HISTORY_KIND_VM_CHANGE) == 0 ? insert_vm_change(h, row) : insert_event(h, row);
 }
 
 static int insert_all(struct history *h)
@@ -157,7 +227,7 @@ static int insert_all(struct history *h)
     int code = db_exec(&h->db, "BEGIN IMMEDIATE");
     unsigned rows = h->pendings;
 
-    if (h->gap.last != 0) { /* it came after them */
+    if (h->gap.range.last != 0) { /* it came after them */
         history_describe_gap(&h->gap, h->error, &h->pending[rows++]);
     }
     for (unsigned i = 0; i < rows && code == SQLITE_OK; i++) {
@@ -176,7 +246,7 @@ int history_flush(struct history *h, struct err *err)
 {
     int code;
 
-    if (!h->pendings) {
+    if (h->pendings == 0 && h->gap.range.last == 0) {
         return 0;
     }
     code = insert_all(h);
@@ -191,19 +261,22 @@ int history_flush(struct history *h, struct err *err)
         return rc;
     }
     h->pendings = 0;
-    h->gap.last = 0;
+    h->gap.range.last = 0;
     h->error[0] = '\0';
     return 0;
 }
 
-int history_sync(struct history *h, struct err *err)
+int history_sync(struct history *h, uint64_t index, struct err *err)
 {
     int rc = history_flush(h, err), code;
 
     if (rc) {
         return rc;
     }
-    code = sqlite3_wal_checkpoint_v2(h->db.h, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+    code = gaps_mark_complete(h, index);
+    if (code == SQLITE_OK) {
+        code = sqlite3_wal_checkpoint_v2(h->db.h, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+    }
     return code == SQLITE_OK ? 0 : db_fail(&h->db, code, "writing the audit trail", err);
 }
 
@@ -211,7 +284,7 @@ int history_add(struct history *h, const struct history_row *row, struct err *er
 {
     int rc = 0;
 
-    if (h->pendings == HISTORY_PENDING_MAX) {
+    if (h->pendings == HISTORY_PENDING_MAX || h->gap.range.last != 0) {
         rc = history_flush(h, err);
         if (rc) {
             history_extend_gap(&h->gap, row);
@@ -273,40 +346,78 @@ static int used_bytes(struct history *h, int64_t *out)
     return code;
 }
 
-/* Deletes, of the oldest rows, those before `before_ms`. */
-static int delete_oldest(struct history *h, int64_t before_ms, int *deleted)
-{
-    char sql[256];
-    int code;
+#define OLDEST_ROWS                                                                                          \
+    "(SELECT id, " ROW_TIME " AS ms FROM history ORDER BY id LIMIT " G_STRINGIFY(HISTORY_TRIM_ROWS) ")"
 
-    (void)snprintf(
-        sql, sizeof sql,
-        "DELETE FROM history WHERE id IN (SELECT id FROM history ORDER BY id LIMIT %d) AND time_ms < %lld",
-        HISTORY_TRIM_ROWS, (long long)before_ms);
-    code = db_exec(&h->db, sql);
-    *deleted = code == SQLITE_OK ? sqlite3_changes(h->db.h) : 0;
+/* Finds the last of the oldest rows that has expired, or position 0. A row that follows an unexpired one is
+ * younger, whatever its time. */
+static int find_last_expired_row(struct history *h, uint32_t max_days, int64_t now_ms, int64_t *position)
+{
+    int64_t newest_ms = 0, expiry_ms;
+    int code = db_get_number(&h->db, "SELECT time_ms FROM history ORDER BY id DESC LIMIT 1", &newest_ms);
+
+    if (code != SQLITE_OK) {
+        return code;
+    }
+    /* This host's clock may be wrong, until NTP has set it. */
+    expiry_ms = MIN(now_ms, newest_ms + HISTORY_DAY_MS) - (int64_t)max_days * HISTORY_DAY_MS;
+    return history_get_number(h, position,
+                              "WITH oldest AS " OLDEST_ROWS " SELECT max(id) FROM oldest WHERE ms < %" PRId64
+                              " AND id < (SELECT ifnull(min(id), %" PRId64 ") FROM oldest"
+                              " WHERE ms BETWEEN %" PRId64 " AND %" PRId64 ")",
+                              expiry_ms, INT64_MAX, expiry_ms, MAX(now_ms, newest_ms));
+}
+
+static int find_last_excess_row(struct history *h, uint32_t max_mib, int64_t *position)
+{
+    int64_t bytes = 0;
+    int code = used_bytes(h, &bytes);
+
+    if (code != SQLITE_OK || bytes <= (int64_t)max_mib << 20) {
+        return code;
+    }
+    return db_get_number(&h->db, "SELECT max(id) FROM " OLDEST_ROWS, position);
+}
+
+static int delete_rows_up_to(struct history *h, int64_t position, int *deleted)
+{
+    int code = db_exec(&h->db, "BEGIN IMMEDIATE");
+
+    if (code == SQLITE_OK) {
+        code = gaps_mark_pruned(h, position);
+    }
+    if (code == SQLITE_OK) {
+        code = history_exec(h,
+                            "DELETE FROM vm_changes WHERE (idx, term) IN"
+                            " (SELECT idx, term FROM history WHERE id <= %" PRId64 ");"
+                            "DELETE FROM history WHERE id <= %" PRId64,
+                            position, position);
+        *deleted = sqlite3_changes(h->db.h);
+    }
+    if (code == SQLITE_OK) {
+        code = period_forget_deleted_rows(h);
+    }
+    if (code == SQLITE_OK) {
+        code = db_exec(&h->db, "COMMIT");
+    }
+    if (code != SQLITE_OK) {
+        (void)db_exec(&h->db, "ROLLBACK");
+    }
     return code;
 }
 
 int history_trim(struct history *h, uint32_t max_days, uint32_t max_mib, int64_t now_ms, bool *more,
                  struct err *err)
 {
-    int64_t bytes = 0, newest = 0;
-    int deleted = 0,
-        code = db_get_number(&h->db, "SELECT time_ms FROM history ORDER BY id DESC LIMIT 1", &newest);
+    int64_t position = 0;
+    int deleted = 0, code = find_last_expired_row(h, max_days, now_ms, &position);
 
-    if (now_ms > newest + HISTORY_DAY_MS) { /* this host's clock may be wrong, until NTP has set it */
-        now_ms = newest + HISTORY_DAY_MS;
+    if (code == SQLITE_OK && position == 0) {
+        code = find_last_excess_row(h, max_mib, &position);
     }
-    if (code == SQLITE_OK) {
-        code = delete_oldest(h, now_ms - (int64_t)max_days * HISTORY_DAY_MS, &deleted);
+    if (code == SQLITE_OK && position != 0) {
+        code = delete_rows_up_to(h, position, &deleted);
     }
-    if (code == SQLITE_OK && deleted == 0) {
-        code = used_bytes(h, &bytes);
-        if (code == SQLITE_OK && bytes > (int64_t)max_mib << 20) {
-            code = delete_oldest(h, INT64_MAX, &deleted);
-        }
-    }
-    *more = deleted == HISTORY_TRIM_ROWS;
+    *more = code == SQLITE_OK && (deleted == HISTORY_TRIM_ROWS || period_summarize_rows(h));
     return code == SQLITE_OK ? 0 : db_fail(&h->db, code, "trimming the audit trail", err);
 }

@@ -4,7 +4,8 @@
  * history.db: SQLite, WAL, synchronous=NORMAL; rows wait in memory for at most a second. What a power cut
  * takes of it comes back when the journal is replayed from its snapshot: a row is known by (term, index) and
  * entered once. Before a snapshot is stored, history_sync() makes sure that nothing older can be lost. What
- * happened while this node was away, and came to it as a snapshot, is in the other nodes' trails only.
+ * happened while this node was away, and came to it as a snapshot, is in the other nodes' trails only, and is
+ * a gap in this one.
  */
 #ifndef CLUSTERD_ADAPTERS_HISTORY_H
 #define CLUSTERD_ADAPTERS_HISTORY_H
@@ -18,22 +19,23 @@
 
 /* Rows that found no room among the waiting ones. */
 struct history_gap {
-    struct history_row first;
-    uint64_t last; /* index of the last of them; 0: there are none */
+    struct history_range range; /* `last` is 0 if there are none */
+    uint64_t term;              /* of the last of them */
 };
 
 void history_extend_gap(struct history_gap *gap, const struct history_row *row);
-/* Makes the row that says so, in the place of the first of them. */
+/* Makes the row that records the gap. */
 void history_describe_gap(const struct history_gap *gap, const char *why, struct history_row *row);
 
 struct history {
     char dir[PATH_MAX];
     struct db db;
-    sqlite3_stmt *insert;
+    sqlite3_stmt *insert, *insert_vm_change;
     struct history_row *pending; /* HISTORY_PENDING_MAX of them, and one */
     unsigned pendings;
     char error[TEXT_SIZE]; /* why the last write failed; empty: it did not */
     struct history_gap gap;
+    int64_t pruned;              /* the highest index that was deleted; a replay does not store it again */
     struct journal_uuid cluster; /* whose trail it is, as far as history_belongs() was told */
 };
 
@@ -54,8 +56,8 @@ int history_belongs(struct history *h, struct journal_uuid cluster, char note[PA
 int history_add(struct history *h, const struct history_row *row, struct err *err);
 /* Writes what waits. On an error the rows stay, up to HISTORY_PENDING_MAX. */
 int history_flush(struct history *h, struct err *err);
-/* The same, and on the disk when it returns 0. */
-int history_sync(struct history *h, struct err *err);
+/* The same, and on the disk when it returns 0. Call it before a snapshot of the entries up to `index`. */
+int history_sync(struct history *h, uint64_t index, struct err *err);
 /* Drops some rows that are older than max_days, or the oldest beyond max_mib: so few that nobody waits for
  * it. *more: call again soon. */
 int history_trim(struct history *h, uint32_t max_days, uint32_t max_mib, int64_t now_ms, bool *more,

@@ -1,15 +1,11 @@
 /* history_read.c - queries the audit trail. */
-#include "adapters/store/history.h"
+#include "adapters/store/history_impl.h"
 
 #include "common/rc.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* Allowance for timestamps that are out of order: rows are in journal order, but timed by different nodes'
- * clocks. */
-#define HISTORY_SKEW_MS 3600000
 
 /*
  * An SQL condition that matches the few rows about a recovery from a failure (read by
@@ -20,21 +16,50 @@
 /* clang-format off */
 #define IS_RECOVERY_ROW(row) \
     "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop'," \
-    " 'vm-remove', 'vm-guest', 'missing') OR (" row "kind IN ('op-begin', 'op-end', 'job', 'job-result') AND" \
-    " ifnull(instr(" row "fields, char(10) || 'action='), " OLD_ROW_HAS_ACTION(row) ")) OR " DECLARES_NODES_OFF(row) ")"
+    " 'vm-remove', 'vm-guest', 'missing', 'shutdown-step') OR (" row "kind IN ('op-begin', 'op-end', 'job', 'job-result') AND" \
+    " ifnull(instr(" row "fields, char(10) || 'action='), " OLD_ROW_HAS_ACTION(row) ")) OR " \
+    HAS_FIELD(row, "off_by") " OR " HAS_FIELD(row, "vm_changes") ")"
 
-#define DECLARES_NODES_OFF(row) "ifnull(instr(" row "fields, char(10) || 'off_by='), 0) > 0"
+#define IS_FAILURE_ROW(row) \
+    "(" row "kind IN ('node-lost', 'node-fence', 'vm-ended', 'op-begin', 'missing') OR " \
+    HAS_FIELD(row, "off_by") " OR " HAS_FIELD(row, "vms_down") ")"
+
+#define HAS_FIELD(row, key) "ifnull(instr(" row "fields, char(10) || '" key "='), 0) > 0"
 
 #define OLD_ROW_HAS_ACTION(row) \
     "substr(" row "text, 1, 6) IN ('start ', 'fence ') OR substr(" row "text, 1, 8) = 'restore ' OR" \
     " instr(" row "text, ' done: the VM is running') > 0 OR instr(" row "text, ' done: it runs') > 0"
 /* clang-format on */
 
-#define IS_FAILURE_ROW(row)                                                                                  \
-    "(" row "kind IN ('node-lost', 'node-fence', 'vm-ended', 'op-begin') OR " DECLARES_NODES_OFF(row) ")"
+/* Older rows cannot explain a failure. This exceeds LATE_MS in cli/recoveries/impl.h, and clocks' errors. */
+#define BEFORE_FAILURE_MS 7200000
 
-/* Older rows cannot explain a failure. This exceeds LATE_MS in cli/recoveries/recoveries.c. */
-#define BEFORE_FAILURE_MS (2 * HISTORY_SKEW_MS)
+#define SELECT_ROWS "SELECT id, " ROW_TIME ", term, idx, op, kind, node, vm, text, why, fields FROM "
+
+enum column {
+    COL_ID,
+    COL_TIME,
+    COL_TERM,
+    COL_INDEX,
+    COL_OP,
+    COL_KIND,
+    COL_NODE,
+    COL_VM,
+    COL_TEXT,
+    COL_WHY,
+    COL_FIELDS
+};
+
+/* One read. It searches the positions from `begin` to before `end`, unless the page is full earlier. */
+struct search {
+    const struct history_filter *filter;
+    struct period period;
+    int64_t begin, end;
+    GArray *rows;     /* of struct placed_row, in the order of the search */
+    unsigned size;    /* the rows and their VM changes */
+    unsigned looks;   /* at rows that do not match */
+    int64_t examined; /* the position of the last row */
+};
 
 int history_list(struct history *h)
 {
@@ -53,151 +78,25 @@ int history_list(struct history *h)
     return db_exec(&h->db, sql);
 }
 
-/* Adds to the in-memory index the next batch of older rows that describe a recovery, from row ID
- * `highest_unindexed_id` downwards. One batch takes a few milliseconds. */
-static int index_older_recovery_rows(struct history *h, int64_t highest_unindexed_id)
-{
-    char sql[1536];
-
-    (void)snprintf(
-        sql, sizeof sql,
-        "INSERT OR REPLACE INTO told SELECT id, " IS_FAILURE_ROW(
-            "") " FROM history"
-                " WHERE id > %lld AND id <= %lld AND " IS_RECOVERY_ROW("") "; UPDATE listed SET id = %lld",
-        (long long)highest_unindexed_id - HISTORY_LOOKS_MAX, (long long)highest_unindexed_id,
-        (long long)highest_unindexed_id - HISTORY_LOOKS_MAX);
-    return db_exec(&h->db, sql);
-}
-
-static void copy_column_text(sqlite3_stmt *stmt, int column, char *out, size_t size)
-{
-    const unsigned char *text = sqlite3_column_text(stmt, column);
-
-    (void)snprintf(out, size, "%s", text ? (const char *)text : "");
-}
+/* ---- searching ---- */
 
 static void read_row(sqlite3_stmt *stmt, struct history_row *row)
 {
-    *row = (struct history_row){0};
-    row->time_ms = sqlite3_column_int64(stmt, 0);
-    row->term = (uint64_t)sqlite3_column_int64(stmt, 1);
-    row->index = (uint64_t)sqlite3_column_int64(stmt, 2);
-    row->op = (uint64_t)sqlite3_column_int64(stmt, 3);
-    copy_column_text(stmt, 4, row->kind, sizeof row->kind);
-    copy_column_text(stmt, 5, row->node, sizeof row->node);
-    copy_column_text(stmt, 6, row->vm, sizeof row->vm);
-    copy_column_text(stmt, 7, row->text, sizeof row->text);
-    copy_column_text(stmt, 8, row->why, sizeof row->why);
-    copy_column_text(stmt, 9, row->fields, sizeof row->fields);
+    *row = (struct history_row){.time_ms = sqlite3_column_int64(stmt, COL_TIME),
+                                .term = (uint64_t)sqlite3_column_int64(stmt, COL_TERM),
+                                .index = (uint64_t)sqlite3_column_int64(stmt, COL_INDEX),
+                                .op = (uint64_t)sqlite3_column_int64(stmt, COL_OP)};
+    history_copy_column(stmt, COL_KIND, row->kind, sizeof row->kind);
+    history_copy_column(stmt, COL_NODE, row->node, sizeof row->node);
+    history_copy_column(stmt, COL_VM, row->vm, sizeof row->vm);
+    history_copy_column(stmt, COL_TEXT, row->text, sizeof row->text);
+    history_copy_column(stmt, COL_WHY, row->why, sizeof row->why);
+    history_copy_column(stmt, COL_FIELDS, row->fields, sizeof row->fields);
 }
-
-/* Prepares a query that returns the newest rows first, or with `after_index` the rows after that entry,
- * oldest first. Only the requested conditions are added, so that SQLite can use an index and never scans
- * rows that it does not return. */
-static int prepare_history_query(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt)
-{
-    char sql[512];
-    int code;
-
-    (void)snprintf(
-        sql, sizeof sql,
-        "SELECT time_ms, term, idx, op, kind, node, vm, text, why, fields FROM history %s%s%s%s ORDER BY %s",
-        f->after_index ? "INDEXED BY history_entry WHERE idx > 0 AND idx > ?1" : "WHERE id > 0",
-        f->before_index
-            ? " AND id <= (SELECT id FROM history WHERE idx > 0 AND idx < ?2 ORDER BY idx DESC LIMIT 1)"
-            : "",
-        f->vm ? " AND vm = ?3 AND vm <> ''" : "", f->node ? " AND node = ?4 AND node <> ''" : "",
-        f->after_index ? "idx" : "id DESC");
-    code = sqlite3_prepare_v2(h->db.h, sql, -1, stmt, NULL);
-    if (code == SQLITE_OK) {
-        (void)sqlite3_bind_int64(*stmt, 1, (int64_t)f->after_index);
-        (void)sqlite3_bind_int64(*stmt, 2, (int64_t)f->before_index);
-        (void)sqlite3_bind_text(*stmt, 3, f->vm, -1, SQLITE_STATIC);
-        (void)sqlite3_bind_text(*stmt, 4, f->node, -1, SQLITE_STATIC);
-    }
-    return code;
-}
-
-/* Prepares a query for the rows that describe a recovery, newest first. It covers only the rows that are in
- * the in-memory index so far, and sets *above_row_id so that these are the rows with a higher ID. */
-static int prepare_recovery_rows_query(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt,
-                                       int64_t *above_row_id)
-{
-    char sql[512] = "SELECT max(id) FROM history";
-    int64_t newest = 0, listed = 0;
-    int code;
-
-    if (f->before_index) {
-        (void)snprintf(sql, sizeof sql,
-                       "SELECT id FROM history WHERE idx > 0 AND idx < %lld ORDER BY idx DESC LIMIT 1",
-                       (long long)f->before_index);
-    }
-    code = db_get_number(&h->db, sql, &newest);
-    code = code == SQLITE_OK ? db_get_number(&h->db, "SELECT id FROM listed", &listed) : code;
-    if (code == SQLITE_OK && newest <= listed) {
-        code = index_older_recovery_rows(h, listed);
-        listed -= HISTORY_LOOKS_MAX;
-    }
-    if (code != SQLITE_OK) {
-        return code;
-    }
-    *above_row_id = listed < newest ? listed : newest;
-    (void)snprintf(sql, sizeof sql,
-                   "SELECT time_ms, term, idx, op, kind, node, vm, text, why, fields"
-                   " FROM told CROSS JOIN history USING (id)"
-                   " WHERE told.id > %lld AND told.id <= %lld ORDER BY told.id DESC",
-                   (long long)*above_row_id, (long long)newest);
-    return sqlite3_prepare_v2(h->db.h, sql, -1, stmt, NULL);
-}
-
-/* Computes where the next, older page starts: sets *before_index to the filter value that selects the rows
- * with IDs up to `newest_row_id`, or to 0 if there are no such rows. */
-static int find_start_of_older_page(struct history *h, int64_t newest_row_id, uint64_t *before_index)
-{
-    char sql[256];
-    int64_t idx = 0;
-    int code;
-
-    (void)snprintf(
-        sql, sizeof sql,
-        "SELECT idx FROM history WHERE id > %lld AND EXISTS (SELECT * FROM history WHERE id <= %lld)"
-        " ORDER BY id LIMIT 1",
-        (long long)newest_row_id, (long long)newest_row_id);
-    code = db_get_number(&h->db, sql, &idx);
-    *before_index = (uint64_t)idx;
-    return code;
-}
-
-/* Ends the search for recoveries, by setting *before_index to 0, if no older row can be part of one. That is
- * known once the in-memory index is complete. */
-static int stop_paging_before_first_failure(struct history *h, uint64_t *before_index)
-{
-    char sql[512];
-    int64_t useless = 0;
-    int code;
-
-    (void)snprintf(sql, sizeof sql,
-                   "SELECT (SELECT id FROM listed) < (SELECT min(id) FROM history) AND NOT EXISTS ("
-                   "SELECT * FROM history AS page, history AS failure WHERE page.idx > 0 AND page.idx = %lld"
-                   " AND failure.id = (SELECT min(id) FROM told WHERE failure)"
-                   " AND (failure.id < page.id OR failure.time_ms < page.time_ms + %d))",
-                   (long long)*before_index, BEFORE_FAILURE_MS);
-    code = db_get_number(&h->db, sql, &useless);
-    *before_index = useless ? 0 : *before_index;
-    return code;
-}
-
-struct page {
-    struct history_row *row;
-    size_t n, cap;
-    unsigned looks;
-    uint64_t last; /* journal index of the last row examined */
-    bool more;     /* more rows might follow */
-};
 
 static bool row_contains_text(sqlite3_stmt *stmt, const char *text)
 {
-    for (int column = 4; column <= 8; column++) { /* the text columns: kind, node, vm, text, why */
+    for (int column = COL_KIND; column <= COL_WHY; column++) {
         const unsigned char *value = sqlite3_column_text(stmt, column);
 
         if (value && strcasestr((const char *)value, text)) {
@@ -207,74 +106,216 @@ static bool row_contains_text(sqlite3_stmt *stmt, const char *text)
     return false;
 }
 
-/* Examines the next row, and adds it to the page if it matches. Returns SQLITE_DONE at the end of the
- * page. */
-static int add_next_row_to_page_if_matching(sqlite3_stmt *stmt, const struct history_filter *f,
-                                            struct page *p)
+static bool row_matches(const struct search *s, sqlite3_stmt *stmt)
+{
+    if (s->examined < s->period.first && sqlite3_column_int64(stmt, COL_TIME) < s->period.since_ms) {
+        return false;
+    }
+    return s->filter->search == NULL || row_contains_text(stmt, s->filter->search);
+}
+
+static unsigned count_vm_changes(const struct search *s, const struct history_row *row)
+{
+    static const char key[] = "\nvm_changes=";
+    const char *field = s->filter->recoveries ? strstr(row->fields, key) : NULL;
+
+    return field != NULL ? (unsigned)strtoul(field + strlen(key), NULL, 10) : 0;
+}
+
+static bool page_is_full(const struct search *s)
+{
+    return s->size >= s->filter->limit || s->looks == HISTORY_LOOKS_MAX;
+}
+
+/* Only the requested conditions are added, so that SQLite can use an index. */
+static int fill_page(struct history *h, struct search *s)
+{
+    const struct history_filter *f = s->filter;
+    sqlite3_stmt *stmt = NULL;
+    int code = history_prepare(
+        h, &stmt, SELECT_ROWS "%s WHERE id >= %" PRId64 " AND id < %" PRId64 "%s%s ORDER BY id %s",
+        f->recoveries ? "told CROSS JOIN history USING (id)" : "history", s->begin, s->end,
+        f->vm ? " AND vm = ?1 AND vm <> ''" : "", f->node ? " AND node = ?2 AND node <> ''" : "",
+        f->after_index ? "ASC" : "DESC");
+
+    if (code == SQLITE_OK) {
+        (void)sqlite3_bind_text(stmt, 1, f->vm, -1, SQLITE_STATIC);
+        (void)sqlite3_bind_text(stmt, 2, f->node, -1, SQLITE_STATIC);
+    }
+    while (code == SQLITE_OK && !page_is_full(s) && (code = sqlite3_step(stmt)) == SQLITE_ROW) {
+        struct placed_row found;
+
+        code = SQLITE_OK;
+        s->examined = found.position = sqlite3_column_int64(stmt, COL_ID);
+        if (!row_matches(s, stmt)) {
+            s->looks++;
+            continue;
+        }
+        read_row(stmt, &found.row);
+        g_array_append_val(s->rows, found);
+        s->size += 1 + count_vm_changes(s, &found.row);
+    }
+    (void)sqlite3_finalize(stmt);
+    return code == SQLITE_DONE ? SQLITE_OK : code;
+}
+
+/* Limits the search to the rows that the in-memory index has. If the index ends before the search begins, it
+ * first gets the next batch of older rows, which takes a few milliseconds. */
+static int limit_to_indexed_rows(struct history *h, struct search *s)
+{
+    int64_t listed = 0;
+    int code = history_get_number(h, &listed, "SELECT id FROM listed");
+
+    if (code == SQLITE_OK && s->end <= listed + 1) {
+        code = history_exec(h,
+                            "INSERT OR REPLACE INTO told SELECT id, %s FROM history WHERE id > %" PRId64
+                            " AND id <= %" PRId64 " AND %s; UPDATE listed SET id = id - %d",
+                            IS_FAILURE_ROW(""), listed - HISTORY_LOOKS_MAX, listed, IS_RECOVERY_ROW(""),
+                            HISTORY_LOOKS_MAX);
+        listed -= HISTORY_LOOKS_MAX;
+    }
+    s->begin = MAX(s->begin, MIN(listed + 1, s->end));
+    return code;
+}
+
+/* Sets s->begin to 0 if no older row can be part of a recovery. That is known once the in-memory index is
+ * complete. */
+static int stop_before_first_failure(struct history *h, struct search *s)
+{
+    int64_t useless = 0;
+    int code =
+        history_get_number(h, &useless,
+                           "SELECT (SELECT id FROM listed) < (SELECT min(id) FROM history) AND NOT EXISTS ("
+                           "SELECT * FROM history AS page, history AS failure WHERE page.id = %" PRId64
+                           " AND failure.id = (SELECT min(id) FROM told WHERE failure)"
+                           " AND (failure.id < page.id OR failure.time_ms < page.time_ms + %d))",
+                           s->begin, BEFORE_FAILURE_MS);
+
+    s->begin = useless ? 0 : s->begin;
+    return code;
+}
+
+static int search_forward(struct history *h, struct search *s)
 {
     int code;
 
-    p->more = p->n == f->limit || p->looks == HISTORY_LOOKS_MAX;
-    code = p->more ? SQLITE_DONE : sqlite3_step(stmt);
-    if (code != SQLITE_ROW) {
+    s->begin = (int64_t)s->filter->after_index;
+    code = fill_page(h, s);
+    s->end = page_is_full(s) ? s->examined + 1 : s->end;
+    return code;
+}
+
+/* Afterwards s->begin is 0 if no older row matches. */
+static int search_backward(struct history *h, struct search *s)
+{
+    const struct history_filter *f = s->filter;
+    int64_t floor = 0;
+    int code = history_get_number(h, &floor, "SELECT min(id) FROM history");
+
+    s->end = f->before_index != 0 ? MIN((int64_t)f->before_index, s->end) : s->end;
+    if (f->since_ms != 0 && period_summarize_rows(h)) {
+        s->begin = s->end; /* the next read continues that */
         return code;
     }
-    p->last = (uint64_t)sqlite3_column_int64(stmt, 2);
-    if (sqlite3_column_int64(stmt, 0) < f->since_ms) {
-        return f->after_index || sqlite3_column_int64(stmt, 0) >= f->since_ms - HISTORY_SKEW_MS ? SQLITE_OK
-                                                                                                : SQLITE_DONE;
+    if (code == SQLITE_OK && f->since_ms != 0) {
+        code = period_find(h, f->since_ms, &s->period);
+        floor = s->period.floor;
     }
-    if (f->search && !row_contains_text(stmt, f->search)) {
-        p->looks++;
-        return SQLITE_OK;
+    if (code == SQLITE_OK && f->since_ms != 0 && !f->recoveries) {
+        code = period_skip_older_rows(h, &s->period, &s->end);
     }
-    if (p->n == p->cap) {
-        size_t cap = p->cap ? 2 * p->cap : 64;
-        struct history_row *row = reallocarray(p->row, cap, sizeof *row);
+    s->begin = floor;
+    if (code == SQLITE_OK && f->recoveries) {
+        code = limit_to_indexed_rows(h, s);
+    }
+    if (code == SQLITE_OK) {
+        code = fill_page(h, s);
+    }
+    s->begin = page_is_full(s) ? s->examined : s->begin;
+    s->begin = s->begin > floor ? s->begin : 0;
+    return code == SQLITE_OK && f->recoveries && s->begin != 0 ? stop_before_first_failure(h, s) : code;
+}
 
-        if (!row) {
-            return SQLITE_NOMEM;
-        }
-        p->row = row;
-        p->cap = cap;
+/* ---- delivering ---- */
+
+struct receiver {
+    void (*cb)(void *ctx, const struct history_row *row);
+    void *ctx;
+};
+
+static int deliver_vm_changes(struct history *h, const struct history_row *entry, const struct receiver *to)
+{
+    struct history_row change = {.time_ms = entry->time_ms,
+                                 .term = entry->term,
+                                 .index = entry->index,
+                                 .kind = HISTORY_KIND_VM_CHANGE};
+    sqlite3_stmt *stmt = NULL;
+    int code = history_prepare(h, &stmt,
+                               "SELECT vm, node, fields FROM vm_changes WHERE idx = %" PRIu64
+                               " AND term = %" PRIu64 " ORDER BY vm",
+                               entry->index, entry->term);
+
+    while (code == SQLITE_OK && (code = sqlite3_step(stmt)) == SQLITE_ROW) {
+        history_copy_column(stmt, 0, change.vm, sizeof change.vm);
+        history_copy_column(stmt, 1, change.node, sizeof change.node);
+        history_copy_column(stmt, 2, change.fields, sizeof change.fields);
+        to->cb(to->ctx, &change);
+        code = SQLITE_OK;
     }
-    read_row(stmt, &p->row[p->n++]);
-    return SQLITE_OK;
+    (void)sqlite3_finalize(stmt);
+    return code == SQLITE_DONE ? SQLITE_OK : code;
+}
+
+/* Delivers the gaps from number *next on, up to the position. */
+static void deliver_gaps(const GArray *gaps, guint *next, int64_t position, const struct receiver *to)
+{
+    for (; *next < gaps->len && g_array_index(gaps, struct placed_row, *next).position <= position; ++*next) {
+        to->cb(to->ctx, &g_array_index(gaps, struct placed_row, *next).row);
+    }
+}
+
+static int deliver_page(struct history *h, const struct search *s, const struct receiver *to)
+{
+    const struct history_filter *f = s->filter;
+    const int64_t end = f->after_index != 0    ? s->end
+                        : f->before_index != 0 ? (int64_t)f->before_index
+                                               : INT64_MAX;
+    g_autoptr(GArray) gaps = g_array_new(FALSE, FALSE, sizeof(struct placed_row));
+    guint next_gap = 0;
+    int code = gaps_read(h, &s->period, s->begin, end, gaps);
+
+    for (guint i = 0; i < s->rows->len && code == SQLITE_OK; i++) {
+        const struct placed_row *found =
+            &g_array_index(s->rows, struct placed_row, f->after_index != 0 ? i : s->rows->len - 1 - i);
+
+        deliver_gaps(gaps, &next_gap, found->position, to);
+        to->cb(to->ctx, &found->row);
+        code = count_vm_changes(s, &found->row) > 0 ? deliver_vm_changes(h, &found->row, to) : SQLITE_OK;
+    }
+    deliver_gaps(gaps, &next_gap, INT64_MAX, to);
+    return code;
 }
 
 int history_read(struct history *h, const struct history_filter *f,
                  void (*cb)(void *ctx, const struct history_row *row), void *ctx, struct err *err)
 {
-    sqlite3_stmt *stmt = NULL;
-    struct page p = {0};
-    int64_t from = 0;
+    g_autoptr(GArray) rows = g_array_new(FALSE, FALSE, sizeof(struct placed_row));
+    struct search s = {
+        .filter = f, .period = {f->since_ms, f->since_ms != 0 ? INT64_MAX : 0, 0}, .rows = rows};
     int rc = history_flush(h, err), code;
 
     if (rc == RC_CORRUPT) { /* after other errors, such as a full disk, stored rows are still readable */
         return rc;
     }
-    code =
-        f->recoveries ? prepare_recovery_rows_query(h, f, &stmt, &from) : prepare_history_query(h, f, &stmt);
-    while (code == SQLITE_OK) {
-        code = add_next_row_to_page_if_matching(stmt, f, &p);
+    code = history_get_number(h, &s.end, "SELECT ifnull(max(id), 0) + 1 FROM history");
+    if (code == SQLITE_OK) {
+        code = f->after_index != 0 ? search_forward(h, &s) : search_backward(h, &s);
     }
-    (void)sqlite3_finalize(stmt);
-    for (size_t i = 0; i < p.n && code == SQLITE_DONE; i++) {
-        cb(ctx, &p.row[f->after_index ? i : p.n - 1 - i]);
+    if (code == SQLITE_OK) {
+        code = deliver_page(h, &s, &(struct receiver){cb, ctx});
     }
-    free(p.row);
-    if (f->more) {
-        *f->more = p.more ? p.last : 0;
+    if (f->more != NULL) {
+        *f->more = (uint64_t)(f->after_index != 0 ? s.end : s.begin);
     }
-    if (f->more && f->recoveries && !p.more && code == SQLITE_DONE) {
-        int look = find_start_of_older_page(h, from, f->more);
-
-        code = look == SQLITE_OK ? code : look;
-    }
-    if (f->more && *f->more != 0 && f->recoveries && code == SQLITE_DONE) {
-        int look = stop_paging_before_first_failure(h, f->more);
-
-        code = look == SQLITE_OK ? code : look;
-    }
-    return code == SQLITE_DONE ? 0 : db_fail(&h->db, code, "reading the audit trail", err);
+    return code == SQLITE_OK ? 0 : db_fail(&h->db, code, "reading the audit trail", err);
 }

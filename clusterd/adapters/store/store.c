@@ -418,7 +418,8 @@ static int store_snapshot(void *ctx, const struct journal_snapshot *s, const uin
         return rc;
     }
     if (st->history_open) {
-        (void)history_sync(&st->history, NULL); /* a trail that cannot be written must not stop the journal */
+        /* A trail that cannot be written must not stop the journal. */
+        (void)history_sync(&st->history, s->index, NULL);
     }
     code = rows_run(&st->rows, SQL_BEGIN);
     if (code == SQLITE_OK) {

@@ -26,6 +26,7 @@ void store_history_follows(struct store *st)
 
 int store_history_open(struct store *st, struct err *err)
 {
+    const struct history_gap gap = st->history.gap; /* the rows that came while it was closed */
     char note[PATH_MAX];
     int rc;
 
@@ -33,6 +34,7 @@ int store_history_open(struct store *st, struct err *err)
         return 0;
     }
     rc = history_open(&st->history, st->dir, note, err);
+    st->history.gap = gap;
     st->history_open = rc == 0;
     store_say(st, note);
     return rc;
@@ -68,6 +70,7 @@ int store_history_add(void *ctx, const struct history_row *row)
     int rc;
 
     if (!st->history_open) {
+        history_extend_gap(&st->history.gap, row);
         return RC_IO;
     }
     rc = history_result(st, history_add(&st->history, row, &err), &err);

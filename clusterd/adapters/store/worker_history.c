@@ -40,9 +40,9 @@ static void finish_rows(struct store_worker *w, struct disk_job *job)
     struct history_row row;
 
     h->waiting -= ((struct rows_job *)job)->rows->len;
-    if (h->gap.last != 0 && !w->is_closing) {
+    if (h->gap.range.last != 0 && !w->is_closing) {
         history_describe_gap(&h->gap, TOO_SLOW, &row);
-        h->gap.last = 0;
+        h->gap.range.last = 0;
         append_row(w, &row);
     }
 }
@@ -83,7 +83,7 @@ static const char *get_error(void *ctx)
 {
     const struct store_worker *w = ctx;
 
-    return w->history.gap.last != 0 ? TOO_SLOW : w->history.error;
+    return w->history.gap.range.last != 0 ? TOO_SLOW : w->history.error;
 }
 
 /* ---- flushing the rows and the mark ---- */

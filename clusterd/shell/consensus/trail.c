@@ -17,6 +17,24 @@ void trail_init(struct trail *t, struct base *base, struct local_state *local)
     *t = (struct trail){.base = base, .local = local, .trim_ms = base->now + TRIM_MS};
 }
 
+void trail_fini(struct trail *t)
+{
+    trail_vms_reset(&t->vms);
+}
+
+void trail_on_state_replaced(struct trail *t)
+{
+    const struct state *st = t->local->st;
+    const struct history_row gap = {.term = st->term,
+                                    .kind = HISTORY_KIND_GAP,
+                                    .gap = {.last = st->index, .until_ms = st->time_ms, .cause = "snapshot"}};
+
+    trail_vms_reset(&t->vms);
+    if (st->index != 0) {
+        t->base->p.store.history_add(t->base->p.store.ctx, &gap);
+    }
+}
+
 static bool get_vm_name_of_event(const struct trail *t, const struct event *e, const struct job *job,
                                  char vm[NAME_SIZE])
 {
@@ -73,7 +91,7 @@ static const struct node *node_affected_by_event(const struct state *st, const s
     return state_node(st, e->kind == EV_JOB && job_row(e->num)->bars_node ? e->to : e->node);
 }
 
-void trail_begin_history_row(const struct trail *t, const struct event *e, struct history_row *row)
+void trail_begin_history_row(struct trail *t, const struct event *e, struct history_row *row)
 {
     const struct state *st = t->local->st;
     const struct job *job = e->kind == EV_JOB_RESULT ? state_job(st, e->id) : NULL;
@@ -92,6 +110,7 @@ void trail_begin_history_row(const struct trail *t, const struct event *e, struc
     join_lines(row->text);
     append_node_detail_to_text(st, e, job, row->text, sizeof row->text);
     trail_set_fields(st, e, row);
+    trail_vms_begin_entry(&t->vms, st, e);
     get_vm_name_of_event(t, e, job, row->vm);
     if (n != NULL) {
         snprintf(row->node, sizeof row->node, "%s", n->name);
@@ -130,6 +149,7 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
                              const struct applied *a, struct history_row *row)
 {
     enum log_level level = entry->index <= t->local->replayed ? LOG_L_DEBUG : LOG_L_NOTICE;
+    g_autoptr(GArray) changes = NULL;
     const char *why;
 
     if (a->routine || repeats_failed_join(t, e, a)) {
@@ -149,6 +169,7 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
         append_to_text(row, " - rejected: ", a->err.msg);
         trail_set_fields_of_rejected_event(row);
     } else {
+        changes = trail_vms_find_changes(&t->vms, t->local->st, e, row);
         trail_add_fields_of_applied_event(t->local->st, e, row);
     }
     why = strstr(row->text, row->why) == NULL ? row->why : ""; /* omit a reason that is in the text */
@@ -160,6 +181,9 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
         append_to_text(row, " - ", a->err.msg);
     }
     t->base->p.store.history_add(t->base->p.store.ctx, row);
+    for (guint i = 0; changes != NULL && i < changes->len; i++) {
+        t->base->p.store.history_add(t->base->p.store.ctx, &g_array_index(changes, struct history_row, i));
+    }
 }
 
 void trail_trim_history(struct trail *t)

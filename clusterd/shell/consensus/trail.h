@@ -3,6 +3,7 @@
 #define CLUSTERD_SHELL_TRAIL_H
 
 #include "shell/base/local_state.h"
+#include "shell/consensus/trail_vms.h"
 
 struct trail {
     struct base *base;
@@ -10,12 +11,16 @@ struct trail {
     uint64_t trim_ms; /* when old rows are next deleted */
     /* By node: a hash of its last join request, if that had no effect; otherwise 0. */
     uint64_t failed_join[NODES_MAX + 1];
+    struct trail_vms vms;
 };
 
 void trail_init(struct trail *t, struct base *base, struct local_state *local);
+void trail_fini(struct trail *t);
+/* Records the entries that a snapshot has skipped as a gap. The store drops it if it has their rows. */
+void trail_on_state_replaced(struct trail *t);
 /* Starts the row for an event. Call it before applying the event, which might remove the job or VM that
  * the row names. */
-void trail_begin_history_row(const struct trail *t, const struct event *e, struct history_row *row);
+void trail_begin_history_row(struct trail *t, const struct event *e, struct history_row *row);
 void trail_write_history_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
                              const struct applied *a, struct history_row *row);
 /* Deletes old rows periodically. */

@@ -5,7 +5,7 @@
 #include "core/apply/apply.h"
 #include "core/node/failure.h"
 
-static void put_field(struct history_row *row, const char *key, const char *value)
+void trail_put_field(struct history_row *row, const char *key, const char *value)
 {
     size_t len = strlen(row->fields);
     char line[TEXT_SIZE];
@@ -20,9 +20,9 @@ static void put_field(struct history_row *row, const char *key, const char *valu
     text_format(row->fields + len, sizeof row->fields - len, "%s=%s\n", key, line);
 }
 
-static void put_flag(struct history_row *row, const char *key, bool is_set)
+void trail_put_flag(struct history_row *row, const char *key, bool is_set)
 {
-    put_field(row, key, is_set ? "1" : NULL);
+    trail_put_field(row, key, is_set ? "1" : NULL);
 }
 
 /* Returns false for a job that has no part in a recovery. */
@@ -30,15 +30,15 @@ static bool put_job_action(struct history_row *row, uint64_t kind, const char *s
                            const struct node *executor)
 {
     if (kind == JOB_START || kind == JOB_RESTORE) {
-        put_field(row, "action", "start");
+        trail_put_field(row, "action", "start");
         return true;
     }
     if (kind != JOB_FENCE || executor == NULL) {
         return false;
     }
-    put_field(row, "action", "fence");
-    put_field(row, "device", subject);
-    put_field(row, "agent_node", executor->name);
+    trail_put_field(row, "action", "fence");
+    trail_put_field(row, "device", subject);
+    trail_put_field(row, "agent_node", executor->name);
     return true;
 }
 
@@ -47,7 +47,7 @@ static void put_job(const struct state *s, const struct event *e, struct history
     const struct op *o = state_op(s, e->id);
 
     if (put_job_action(row, e->num, e->subject, state_node(s, e->node))) {
-        put_flag(row, "same_reason", o != NULL && strcmp(o->why, e->why) == 0);
+        trail_put_flag(row, "same_reason", o != NULL && strcmp(o->why, e->why) == 0);
     }
 }
 
@@ -56,9 +56,9 @@ static void put_job_result(const struct state *s, const struct event *e, struct 
     const struct job *j = state_job(s, e->id);
 
     if (j != NULL && put_job_action(row, j->kind, j->subject, state_node(s, e->node))) {
-        put_flag(row, "failed", e->num != 0);
-        put_flag(row, "running", j->kind != JOB_FENCE && e->obs == OBS_RUNNING);
-        put_field(row, "detail", e->num != 0 ? e->text : NULL);
+        trail_put_flag(row, "failed", e->num != 0);
+        trail_put_flag(row, "running", j->kind != JOB_FENCE && e->obs == OBS_RUNNING);
+        trail_put_field(row, "detail", e->num != 0 ? e->text : NULL);
     }
 }
 
@@ -66,9 +66,8 @@ static void put_op_begin(const struct state *s, const struct event *e, struct hi
 {
     const struct vm *vm = state_vm(s, e->subject);
 
-    if (e->num == OP_START && e->id == 0 && vm != NULL && vm->claims == 0) {
-        put_field(row, "action", "start");
-        put_flag(row, "stopped_unseen", strcmp(vm->error, ENDED_UNHEARD(s)) == 0);
+    if (e->num == OP_START && vm != NULL && vm->claims == 0) {
+        trail_put_field(row, "action", "start");
     }
 }
 
@@ -78,8 +77,8 @@ static void put_op_end(const struct state *s, const struct event *e, struct hist
     const struct vm *vm = o != NULL ? state_vm(s, o->subject) : NULL;
 
     if (vm != NULL && e->num == OPS_DONE && (o->kind == OP_START || op_row(o->kind)->moves)) {
-        put_field(row, "action", "start");
-        put_flag(row, "running", vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING);
+        trail_put_field(row, "action", "start");
+        trail_put_flag(row, "running", vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING);
     }
 }
 
@@ -91,8 +90,8 @@ static void put_node_lost(const struct state *s, const struct event *e, struct h
         row->fields[0] = '\0';
         return;
     }
-    put_field(row, "silent_ms", event_get(e, "silent_ms"));
-    put_field(row, "detail", reason != NULL ? reason : e->why);
+    trail_put_field(row, "silent_ms", event_get(e, "silent_ms"));
+    trail_put_field(row, "detail", reason != NULL ? reason : e->why);
 }
 
 static void put_node_up(const struct state *s, const struct event *e, struct history_row *row)
@@ -100,14 +99,15 @@ static void put_node_up(const struct state *s, const struct event *e, struct his
     const struct node *n = state_node(s, e->node);
     const char *boot = event_get(e, "boot");
 
-    put_flag(row, "same_boot", n != NULL && boot != NULL && strcmp(n->boot, boot) == 0);
+    trail_put_flag(row, "same_boot", n != NULL && boot != NULL && strcmp(n->boot, boot) == 0);
+    trail_put_flag(row, "was_lost", n != NULL && n->loss != 0);
 }
 
 static void put_node_down(const struct state *s, const struct event *e, struct history_row *row)
 {
     const struct op *o = state_op(s, e->id);
 
-    put_flag(row, "by_devices", o != NULL && o->recovery);
+    trail_put_flag(row, "by_devices", o != NULL && o->recovery);
 }
 
 void trail_set_fields(const struct state *s, const struct event *e, struct history_row *row)
@@ -122,11 +122,11 @@ void trail_set_fields(const struct state *s, const struct event *e, struct histo
         [EV_NODE_DOWN] = put_node_down,
     };
 
-    text_copy(row->fields, sizeof row->fields, "result=applied\n");
+    text_copy(row->fields, sizeof row->fields, "result=applied\ntracks_vms=1\n");
     if (e->kind == EV_VM_ENDED) {
-        put_field(row, "detail", e->text);
+        trail_put_field(row, "detail", e->text);
     } else if (e->kind == EV_VM_GUEST) {
-        put_flag(row, "answers", e->num == GUEST_ANSWERS);
+        trail_put_flag(row, "answers", e->num == GUEST_ANSWERS);
     } else if (e->kind < EV_COUNT && put[e->kind] != NULL) {
         put[e->kind](s, e, row);
     }
@@ -144,11 +144,11 @@ void trail_add_fields_of_applied_event(const struct state *s, const struct event
             by = s->node[id].failure.by;
         }
     }
-    put_field(row, "off_by", failure_key(by));
-    put_field(row, "off_nodes", by != OFF_BY_NOTHING ? names : NULL);
-    put_flag(row, "still_lost",
-             by == OFF_BY_NOTHING && fenced != NULL && fenced->state == NODE_UNCLEAN &&
-                 strstr(row->fields, "action=fence") != NULL);
+    trail_put_field(row, "off_by", failure_key(by));
+    trail_put_field(row, "off_nodes", by != OFF_BY_NOTHING ? names : NULL);
+    trail_put_flag(row, "still_lost",
+                   by == OFF_BY_NOTHING && fenced != NULL && fenced->state == NODE_UNCLEAN &&
+                       strstr(row->fields, "action=fence") != NULL);
 }
 
 void trail_set_fields_of_rejected_event(struct history_row *row)
