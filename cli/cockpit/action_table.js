@@ -1,8 +1,8 @@
 /* action_table.js - which commands the page offers where. Their forms come from clusterctl's command table. */
 import {
-    clonedVm, clusterOptions, diskLimits, diskSize, fenceAgents, importedVm, manyVmSettings, networkSettings, newDisk,
-    newInterface, newMedium, newVm, nodeSettings, otherVolumes, replicaSettings, roleSettings, targetNodes, vmBootOrder,
-    vmName, vmSettings, volumeSettings, witnessPlaces, witnessZone,
+    backupDirectories, clonedVm, clusterOptions, diskLimits, diskSize, fenceAgents, importedVm, manyVmSettings,
+    networkSettings, newDisk, newInterface, newMedium, newVm, nodeSettings, otherVolumes, replicaSettings, roleSettings,
+    targetNodes, vmBootOrder, vmName, vmSettings, volumeSettings, witnessPlaces, witnessZone,
 } from "./adjustments.js";
 import {mayCancel} from "./rights.js";
 import {live} from "./state.js";
@@ -66,7 +66,7 @@ export const ACTIONS = {
         {command: "fence remove", label: "Remove", danger: true},
     ],
     witnesses: [{command: "quorum witness", label: "Add witness", button: "Add", fixed: {1: ["add"]}, needs: ["2"],
-        says: "Give a vote to a small disk that is independent of the nodes.", adjust: witnessPlaces}],
+        primary: true, says: "Give a vote to a small disk that is independent of the nodes.", adjust: witnessPlaces}],
     witness: [
         {command: "quorum witness", label: "Set zone", title: "Set the zone of", button: "Save", fixed: {1: ["set"]},
             says: "Name the zone that the witness fails with.", common: ["2"], adjust: witnessZone},
@@ -93,7 +93,8 @@ export const ACTIONS = {
         {command: "vm import", label: "Import VM", button: "Import", adjust: importedVm,
             common: ["1", "--name", "--storage", "--network", "--start"]},
         {command: "vm add", label: "Add libvirt VM", button: "Add", common: ["--from", "--storage", "--start"]},
-        {command: "vm restore", label: "Restore VM", button: "Restore", common: ["--name", "--point", "--volume"]},
+        {command: "vm restore", label: "Restore VM", button: "Restore", common: ["--name", "--point", "--volume"],
+            adjust: backupDirectories},
     ],
     vm: [
         {command: "vm start", label: "Start", follows: true, places: true, primary: true, common: ["--node"],
@@ -166,12 +167,13 @@ export const ACTIONS = {
     ],
     allBackups: [
         {command: "vm backup", label: "Back up all", title: "Back up all VMs", button: "Back up",
-            fixed: {"--all": [""]}, common: ["--to"], omit: ["1", "--cancel", "--list"]},
+            fixed: {"--all": [""]}, common: ["--to"], omit: ["1", "--cancel", "--list"], adjust: backupDirectories},
         {command: "option set", label: "Default schedule", button: "Save", adjust: clusterOptions,
             says: "For the VMs without a schedule of their own.", common: ["backup=", "backup_to=", "backup_keep="]},
     ],
     backups: [
-        {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel", "--list"]},
+        {command: "vm backup", label: "Back up", common: ["--to"], omit: ["--cancel", "--list"],
+            adjust: backupDirectories},
         {command: "vm set", label: "Schedule", title: "Schedule backups of", button: "Save", adjust: vmSettings,
             says: "Back up the VM regularly.", common: ["backup=", "backup_to=", "backup_keep="], omit: TAG_CHANGES},
     ],

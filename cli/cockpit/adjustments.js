@@ -144,6 +144,14 @@ export async function newInterface() {
 
 /* ---- other objects ---- */
 
+/** @type {Adjust} for `vm backup` and `vm restore` */
+export async function backupDirectories() {
+    const {directories} = /** @type {BackupOverview} */ (await call("vm", "backup", "--list"));
+    const suggested = directories.map(({path}) => path);
+
+    return {"--to": {suggested}, 1: {suggested}};
+}
+
 /** @type {Adjust} */
 export async function clusterOptions() {
     const {options} = await call("option", "list");

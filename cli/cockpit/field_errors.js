@@ -6,8 +6,8 @@ import {isSetting} from "./commands.js";
 const VERBATIM = /((?<!\w)'[^']*'|\b(?:clusterctl|virsh|qemu-img) (?:'[^']*'|[^;)])*)/;
 /** "add --to NODE", "--blocked wait" or "--force" */
 const OPTION = /(?:\b(add|use) )?(?<![\w-])(--[a-z][\w-]*)(?: ([A-Z][A-Z=,…]+(?<!,)|[a-z]+\b))?/g;
-/** "tags=", "backup_to", or a plain word where only a key can stand, as in "for cpus:" */
-const KEY = /(?<![\w/.-])([a-z_]+=|[a-z]+_[a-z_]+(?![\w/-])|(?<=\b(?:for|of) )[a-z]+(?=:| has | is ))/g;
+/** "tags=", "backup_to" or "cpus" */
+const KEY = /(?<![\w/.-])[a-z_]+(=|(?![\w/-]))/g;
 /** "SIZE" or "the argument SIZE". "VM" is also an ordinary word. */
 const POSITIONAL = /(?:the argument )?(?<![\w/=-])([A-Z]{3,})(?![\w/=-])/g;
 /** The options of all commands. No form has them. */
@@ -55,7 +55,8 @@ function withLabels(text, fields, entered) {
         GLOBALS.includes(id) && ids.push(id);
         return field ? optionPhrase(field, verb, next) : whole;
     }).replace(KEY, (whole) => {
-        const field = named((f) => isSetting(f) && [whole, `${whole}=`].includes(f.id));
+        const isKey = /[_=]/.test(whole) || entered[`${whole}=`]?.length > 0; // "memory" is also an ordinary word
+        const field = isKey && named((f) => isSetting(f) && [whole, `${whole}=`].includes(f.id));
 
         return field ? quotedLabel(field) + (whole.endsWith("=") ? " = " : "") : whole;
     }).replace(POSITIONAL, (whole, word) => {

@@ -133,7 +133,8 @@ async function showCommand(box, action, subject) {
     const command = /** @type {Command} */ (commands.get(action.command));
     const fixed = {...subject.values, ...action.fixed}, [adjustments, failures] = await adjustmentsFor(action, subject);
     const form = await buildForm(command, action, fixed, adjustments);
-    const preview = previewArea(command, form), line = element("code", {class: "line"}), errors = element("div");
+    const preview = previewArea(command, form), line = element("code", {class: "line"});
+    const errors = element("div", {class: "refusals"});
     const pane = element("div", {class: "pane"}, errors,
         element("p", {}, action.says || `${capitalized(command.summary)}.`), form.element,
         help(command, form.isEmpty && !hasDryRun(command, fixed)), context(command, action, namedVms(command, fixed)),
@@ -172,8 +173,7 @@ async function showCommand(box, action, subject) {
     /** @param {Trouble[]} refusals */
     function returnToForm(refusals) {
         showForm(refusals);
-        /** @type {HTMLElement} */ (form.element.querySelector(".marked :is(input, select)") || submit)
-            .focus({preventScroll: true});
+        /** @type {HTMLElement} */ (form.element.querySelector(".marked :is(input, select)") || submit).focus();
     }
 
     async function run() {

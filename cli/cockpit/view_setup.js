@@ -3,7 +3,7 @@ import {actions, offer, toolbar} from "./actions.js";
 import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
 import {listing, tab} from "./listing.js";
-import {counted, link, links, remark, size, state} from "./parts.js";
+import {counted, link, links, remark, size, state, stateOf} from "./parts.js";
 import {live} from "./state.js";
 
 const ROWS = 64, NAMES_MAX = 3;
@@ -21,7 +21,7 @@ const nodes = () => listing(/** @type {Listing<ClusterNode>} */ ({
     key: (node) => node.name,
     columns: {
         Node: (node) => link("node", node.name),
-        State: (node) => state(node.state === "online" && node.mode !== "active" ? node.mode : node.state),
+        State: stateOf,
         Zone: (node) => node.zone || "-",
     },
     buttons: (node) => actions("node", node.name),
@@ -45,9 +45,8 @@ const fences = () => listing(/** @type {Listing<Fence>} */ ({
 function witness() {
     let isMissing = false;
     const add = toolbar(() => (isMissing ? offer("witnesses") : null));
-
-    return listing(/** @type {Listing<Witness>} */ ({
-        title: "Witness", intro: add.element,
+    const card = listing(/** @type {Listing<Witness>} */ ({
+        title: "Witness",
         empty: "There is no witness. It is a small disk with a vote, which lets one of two nodes keep quorum.",
         async load() {
             const {witness: found} = await call("quorum");
@@ -64,6 +63,9 @@ function witness() {
         },
         buttons: (one) => offer("witness", {name: "the witness"}, one),
     }));
+
+    card.element.querySelector(".toolbar")?.replaceWith(add.element);
+    return card;
 }
 
 const networks = () => listing(/** @type {Listing<Network>} */ ({

@@ -7,7 +7,8 @@ import shlex
 import subprocess
 import tempfile
 
-from simulated import ROOT, THREE, ready  # noqa: F401 (for run)
+from bridge import PAGE
+from simulated import THREE, ready  # noqa: F401 (for run)
 
 VOLUMES = "/var/lib/clusterd/volumes"
 TWO_VOLUMES = THREE + "clusterctl volume add vol2 --source /srv/vol2\n"
@@ -87,7 +88,7 @@ def test_each_command_that_changes_the_cluster_is_on_the_page(page):
     cluster = show(page, script="")
     places = in_module(page, "action_table", """Object.fromEntries(Object.entries(m.ACTIONS).map(
         ([place, actions]) => [place, actions.map((action) => action.command)]))""")
-    views = "".join(path.read_text() for path in pathlib.Path(ROOT, "cli/cockpit").glob("*.js"))
+    views = "".join(path.read_text() for path in pathlib.Path(PAGE).glob("*.js"))
     drawn = set(re.findall(r'"(\w+)"', " ".join(re.findall(r"(?:\boffer\(|\bactions\(|\bplace: )[^,)]*", views))))
     assert set(places) <= drawn, f"no view draws {set(places) - drawn}"
     offered = {command for commands in places.values() for command in commands}
@@ -335,7 +336,7 @@ def test_an_error_names_and_reveals_its_field(page):
     page.see("'fast' is not a valid rate for “Limit”", "dialog .preview")
     assert marked(page) == ["Limit"]
     page.click_submit()
-    page.see("for “Limit”", "dialog .pane > div:first-child")
+    page.see("for “Limit”", "dialog .refusals")
     assert value(page, "--limit") == "fast" and page.driver.switch_to.active_element == page.field("--limit")
     page.fill("--limit", "1G")
     assert marked(page) == []
@@ -358,6 +359,8 @@ def test_errors_are_put_in_the_terms_of_the_form(page):
          ["'0' is not a valid value for “vCPUs”: use a number", "for example: “vCPUs” = 2", ["cpus=", "cpus="]]),
         ("vm set", {"memory=": ["4X"], "notes=": ["a"]}, "cannot change VM 'a': '4X' is not a size", None,
          ["“Memory”: cannot change VM 'a': '4X' is not a size", None, ["memory="]]),
+        ("node set", {"wake=": ["x"], "zone=": []}, "wake must be a MAC address in any zone", None,
+         ["“Wake-on-LAN address” must be a MAC address in any zone", None, ["wake="]]),
         ("vm disk add", {"2": [], "--image": []}, "the VM needs SIZE or --image", None,
          ["the VM needs “Size” or “Image”", None, ["--image", "2"]]),
         ("vm stop", {"--force": []}, "'a --force' hangs", "kill it: clusterctl vm stop a --force; see 'x, or --save'",
