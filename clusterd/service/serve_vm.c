@@ -76,15 +76,6 @@ static int handle_vm_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-static struct json_object *vm_state_explanation_json(const struct view *v, const struct vm *vm)
-{
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-
-    return core_explain_vm(v->s, &v->world, vm->name, &b) == 0 && !b.failed && b.len > 0
-               ? view_text((const char *)b.data, b.len)
-               : NULL;
-}
-
 /* The keys of `vm set` that the domain XML stores, with the values for the VM's next start. */
 static void put_definition_settings(const struct vm *vm, struct json_object *o)
 {
@@ -116,7 +107,7 @@ static int handle_vm_show(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     *result = view_vm(&c->view, vm, true);
-    put_json(*result, "why", arg_flag(c, "brief") ? NULL : vm_state_explanation_json(&c->view, vm));
+    put_json(*result, "why", arg_flag(c, "brief") ? NULL : view_explain_vm(&c->view, vm));
     if (arg_flag(c, "xml")) {
         put_text(*result, "xml", vm->xml);
         if (vm_next_counts(vm)) {
