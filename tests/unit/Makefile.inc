@@ -102,6 +102,11 @@ tests_unit_test_new_disks_SOURCES = tests/unit/test_new_disks.c
 tests_unit_test_new_disks_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_new_disks_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/test_describe
+tests_unit_test_describe_SOURCES = tests/unit/test_describe.c
+tests_unit_test_describe_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_describe_LDADD = libcore.a libcommon.a $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/test_core
 tests_unit_test_core_SOURCES = tests/unit/test_core.c
 tests_unit_test_core_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
