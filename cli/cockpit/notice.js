@@ -46,7 +46,7 @@ function noQuorum({votes, expected_votes: expected, quorum}) {
             votes < quorum && `: ${votes} of ${counted(expected, "vote")} present, ${quorum} needed`),
         element("p", {}, unknown.length > 0 && `The state of ${nodeNames(unknown)} and ${
             unknown.length === 1 ? "its" : "their"} VMs is unknown. `,
-        "Until quorum returns, nothing can be changed, no VM restarts, and this page may be out of date."));
+        "Without quorum, this node cannot change anything or restart VMs."));
 }
 
 /** @param {Change} change */

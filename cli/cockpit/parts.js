@@ -97,7 +97,7 @@ const WEIGHT = {
     ok: "good", receiving: "good", behind: "bad", unproven: "bad", new: "busy", copying: "busy",
     removing: "busy", partial: "bad", drained: "off", paused: "off", suspended: "off",
     refused: "bad", overdue: "bad", damaged: "bad", "in progress": "busy", frozen: "bad", hung: "bad",
-    sleeping: "off", shortcomings: "bad",
+    sleeping: "off", shortcomings: "bad", displaced: "busy",
 };
 
 /**
@@ -120,12 +120,15 @@ export function state(word) {
 /** @param {Vm|ClusterNode} object has a last known state only while its state is unknown */
 export const lastKnown = ({last_known_state: word}) => (word ? `last known: ${word}` : "");
 
+/** @param {ClusterNode} node shows its mode instead of "online" if it is draining or drained */
+const shownNodeState = ({state: word, mode}) => (word === "online" && mode !== "active" ? mode : word);
+
 /**
  * Renders the state of a VM or node, with the last known state beside an unknown one.
  * @param {Vm|ClusterNode} object
  */
 export function stateOf(object) {
-    return element("span", {}, state("wanted" in object ? shownState(object) : object.state), " ",
+    return element("span", {}, state("wanted" in object ? shownState(object) : shownNodeState(object)), " ",
         lastKnown(object) && element("span", {class: "last-known"}, lastKnown(object)));
 }
 

@@ -166,7 +166,7 @@ function nodeStates(n) {
     if (n.state !== "unknown" && (n.power === "asleep" || n.power === "waking")) { // offline, but not from a failure
         return [state(n.power)];
     }
-    return n.mode === "active" ? [stateOf(n)] : n.state === "online" ? [state(n.mode)] : [stateOf(n), state(n.mode)];
+    return n.mode === "active" || n.state === "online" ? [stateOf(n)] : [stateOf(n), state(n.mode)];
 }
 
 /** @param {string} name */

@@ -1,32 +1,32 @@
 /* view_node.js - #/node/NAME: a node's state and VMs, and what would happen if it failed. */
 import {actions, toolbar} from "./actions.js";
 import {call} from "./clusterctl.js";
+import {capitalized} from "./commands.js";
 import {element} from "./dom.js";
 import {combined, listing, objectView} from "./listing.js";
 import {loadCharts} from "./load.js";
 import {seconds, when} from "./moments.js";
-import {heading, link} from "./parts.js";
+import {heading, link, state} from "./parts.js";
 import {picture} from "./picture.js";
 import {problems} from "./problems.js";
-import {everything, hasQuorum, live} from "./state.js";
+import {everything, live} from "./state.js";
 import {story} from "./story.js";
 import {overview} from "./view_overview.js";
 import {unfiltered, vmTable} from "./vm_table.js";
 
 /** @param {NodeLoss} loss */
-function outlook({keeps_quorum: keepsQuorum, detection_ms: detection, fence_ms: fencing}) {
-    if (!keepsQuorum) {
-        return element("p", {class: "bad"}, "The cluster would lose quorum, so no VM would restart until it returns.");
-    }
-    return fencing === null || fencing === undefined
-        ? element("p", {class: "bad"},
-            "The node has no verified power fence device and no watchdog, so its VMs may wait for an operator.")
+function outlook({outlook: obstacle, detection_ms: detection, fence_ms: fencing}) {
+    return obstacle || fencing === null ? element("p", {class: "bad"}, obstacle && `${capitalized(obstacle)}.`)
         : element("p", {}, `Detecting the loss takes ${seconds(detection)}, and fencing about ${seconds(fencing)}. `,
             "Each guest's boot time is additional.");
 }
 
-/** @param {string} name of a node; without quorum, its VMs would not restart anywhere */
-const hasForecast = (name) => hasQuorum() && live.nodes.get(name)?.state === "online";
+/** @param {Failover} failover */
+const target = ({to, outcome}) =>
+    (to ? link("node", to) : outcome === "unknown" ? state(outcome) : element("span", {class: "bad"}, "no node"));
+
+/** @param {string} name of a node */
+const hasForecast = (name) => live.nodes.get(name)?.state === "online";
 
 /** @param {string} name */
 function ifLost(name) {
@@ -47,7 +47,7 @@ function ifLost(name) {
         key: (failover) => failover.vm,
         columns: {
             VM: (failover) => link("vm", failover.vm),
-            "Restarts on": ({to}) => (to ? link("node", to) : element("span", {class: "bad"}, "no node")),
+            "Restarts on": target,
             "Down for": ({down_ms: ms, measured}) => (ms ? `${seconds(ms)}${measured ? "" : " (estimate)"}` : "-"),
             Reason: (failover) => failover.why || "-",
         },

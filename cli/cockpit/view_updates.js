@@ -62,7 +62,7 @@ export const updates = tab("updates", "Updates", () => {
         key: (node) => node.name,
         columns: {
             Node: (node) => link("node", node.name),
-            State: (node) => (node.state === "online" && node.mode !== "active" ? state(node.mode) : stateOf(node)),
+            State: stateOf,
             VMs: (node) => node.vms,
             Update: (node) => progressOf(current() || last, node.name),
         },

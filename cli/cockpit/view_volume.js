@@ -62,8 +62,7 @@ const images = (name) => listing(/** @type {Listing<Image>} */ ({
 const summary = (v) => facts([
     ["State", element("span", {}, state(v.state), remark(v.error))],
     ["Online on", nodeList(v.nodes)],
-    ["Size", v.size_bytes ? size(v.size_bytes) : "unknown"],
-    ["Space", v.size_bytes > 0 && spaceBar(v)],
+    ["Space", spaceBar(v)],
     ["Type", v.type],
     ["Source", v.source !== v.path && v.source],
     ["Path", v.path],

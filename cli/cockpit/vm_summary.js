@@ -10,6 +10,7 @@ import {counted, facts, link, memory, meter, remark, size, stateOf, tags, whyUnk
 import {keepCurrent} from "./refresh.js";
 import {may} from "./rights.js";
 import {hasQuorum, live} from "./state.js";
+import {lastBackup} from "./vm_backups.js";
 
 const POLL_MS = 30000; /* addresses and usage change without a change of the state */
 
@@ -26,7 +27,8 @@ function overview(vm, more) {
         ["Desired state", vm.wanted !== vm.state && vm.wanted],
         [isKnown ? "Node" : "Last known node", vm.node && link("node", vm.node)],
         ["Owner", vm.owner !== vm.node && vm.owner && link("node", vm.owner)],
-        ["IP addresses", more?.addresses?.join(", ") || (more && vm.node && "unknown (needs the guest agent)")],
+        ["IP addresses", more?.addresses?.join(", ") ||
+            (more && isKnown && vm.node && "unknown (needs the guest agent)")],
         ["System", more?.os],
         ["Tags", vm.tags && tags(vm.tags)],
         ["Notes", more?.settings.notes],
@@ -63,36 +65,37 @@ function usage(vm, more, load) {
 }
 
 /**
- * Says what would happen to a running VM if its node failed.
- * @param {Vm} vm
- * @returns {Promise<Cell>}
+ * Returns the forecast for the loss of the VM's node, unless that node is known to be lost already.
+ * @param {Vm|undefined} vm
  */
-async function forecast({name, node, priority}) {
-    if (!node || !hasQuorum() || live.nodes.get(node)?.state !== "online") {
-        return null;
-    }
-    const loss = await call("explain", "node", "--if-lost", "--", node);
-    const {to, why} = loss.failovers.find((one) => one.vm === name) || {to: null, why: null};
+async function loadForecast(vm) {
+    const node = live.nodes.get(vm?.node || "");
 
-    if (!loss.keeps_quorum) {
-        return bad("no restart, because the cluster would lose quorum");
-    }
-    if (!to) {
-        return bad(`no restart: ${why || (priority === "none" ? "its priority is 'none'" : "no node can take it")}`);
-    }
-    return element("span", {}, "restarts on ", link("node", to),
-        (loss.fence_ms ?? null) === null && bad(", but may wait for an operator, because the node cannot be fenced"));
+    return node && ["online", "unknown"].includes(node.state) ? call("explain", "node", "--if-lost", "--", node.name)
+        : null;
 }
 
-/** @param {Vm} vm @param {VmDetails|null} more @param {Cell} restart */
-function protection(vm, more, restart) {
-    const {last, overdue, error} = more?.backup || {};
+/**
+ * Says what would happen to a running VM if its node failed. An outdated forecast says nothing.
+ * @param {Vm} vm
+ * @param {NodeLoss|null} loss
+ */
+function forecast(vm, loss) {
+    const failover = loss?.quorate === hasQuorum() && vm.node && loss.failovers.find((one) => one.vm === vm.name);
 
+    if (!failover) {
+        return null;
+    }
+    return failover.to ? element("span", {}, "restarts on ", link("node", failover.to))
+        : bad(`${failover.outcome === "unknown" ? "unknown" : "no restart"}: ${failover.why}`);
+}
+
+/** @param {Vm} vm @param {VmDetails|null} more @param {NodeLoss|null} loss */
+function protection(vm, more, loss) {
     return facts([
-        ["If its node fails", hasQuorum() ? restart : vm.node && bad("no restart until quorum returns")],
+        ["If its node fails", forecast(vm, loss)],
         ["Restart priority", vm.priority],
-        ["Last backup", more && element("span", {}, last ? when(last) : "never", overdue && bad(" (overdue)"),
-            error && bad(`; the last attempt failed: ${error}`))],
+        ["Last backup", more && lastBackup(more.backup)],
         ["Replica", more?.replica && `at site ${more.replica.site}: ${more.replica.state}`],
     ]);
 }
@@ -131,8 +134,8 @@ function consoleCard(name) {
 export function summary(name, details) {
     const parts = {overview: element("div"), usage: element("div"), protection: element("div")};
     const screen = consoleCard(name), notes = toolbar(() => offer("notes", {name, values: {1: [name]}}));
-    /** @type {{more: VmDetails|null, load?: Load, restart: Cell}} */
-    const known = {more: null, restart: null};
+    /** @type {{more: VmDetails|null, load?: Load, loss: NodeLoss|null}} */
+    const known = {more: null, loss: null};
 
     function draw() {
         const vm = live.vms.get(name);
@@ -140,7 +143,7 @@ export function summary(name, details) {
         if (vm) {
             redraw(parts.overview, overview(vm, known.more));
             redraw(parts.usage, usage(vm, known.more, known.load));
-            redraw(parts.protection, protection(vm, known.more, known.restart));
+            redraw(parts.protection, protection(vm, known.more, known.loss));
         }
     }
 
@@ -149,9 +152,7 @@ export function summary(name, details) {
         draw();
     }, {pollMs: POLL_MS});
     const restart = keepCurrent(async () => {
-        const vm = live.vms.get(name);
-
-        known.restart = vm && await forecast(vm).catch(() => null);
+        known.loss = await loadForecast(live.vms.get(name)).catch(() => null);
         draw();
     });
     const stopLoad = watchLoad([`--vm=${name}`, "--hour"], ({history = []}) => {

@@ -52,14 +52,15 @@ export const unfiltered = () => ({text: "", state: "", column: "name", down: fal
 const order = new Intl.Collator("en", {numeric: true});
 
 /**
- * Returns the note beside a VM's state: its last known state, its operation in progress, or else its problem.
+ * Returns the note below a VM's state: its last known state, its operation in progress, or else its problem.
  * @param {Vm} vm
  */
 function note(vm) {
     const op = live.operations.get(vm.operation || "");
 
     if (lastKnown(vm) || whyUnknown(vm)) {
-        return [lastKnown(vm), whyUnknown(vm)].filter(Boolean).join("; ");
+        return vm.unknown_reason === "no-quorum" ? lastKnown(vm) // the page's banner gives that reason
+            : [lastKnown(vm), whyUnknown(vm)].filter(Boolean).join("; ");
     }
     return op ? `${op.kind}${op.to && op.to !== vm.node ? ` to ${op.to}` : ""}${
         op.progress === null ? "" : ` ${Math.round(op.progress * 100)} %`}`
@@ -83,12 +84,11 @@ function row(name, chosen) {
         element: tr,
         /** @param {Vm} vm */
         set(vm) {
-            const text = note(vm);
+            const text = [note(vm), vm.next && "pending changes"].filter(Boolean).join("; ");
 
             box.checked = chosen.has(name);
             cells[1].replaceChildren(state(vm.suspended ? "suspended" : shownState(vm)),
-                vm.next ? element("span", {class: "label", title: vm.next}, "pending changes") : "",
-                text && element("span", {class: "note", title: text}, text));
+                text && element("small", {title: vm.next ? `${text}: ${vm.next}` : text}, text));
             cells[2].replaceChildren(...vm.node ? [link("node", vm.node)]
                 : vm.owner ? ["(", link("node", vm.owner), ")"] : ["-"]); // a stopped VM's assigned node
             labels.replaceChildren(tags(vm.tags || []));
