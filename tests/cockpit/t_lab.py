@@ -100,3 +100,17 @@ def test_a_read_only_user_sees_no_actions(page):
         own.go("/vm/web1/events")
         own.see("the VM is on this node")
         assert not own.all("main .actions, header .actions"), own.text("main")
+
+
+def test_without_quorum_the_lost_hosts_and_their_vms_are_unknown(page):
+    """This test comes last, because the lab does not recover."""
+    page.lab.ctl("vm", "migrate", "db1", "--to", "node2", check=False)  # it may be there already
+    page.go("/vm/db1")
+    page.see("Node\nnode2")
+    for node in page.lab.status()["nodes"][1:]:
+        if node["state"] != "offline":
+            page.lab.host(node["name"]).crash(off=True)
+    page.see("No quorum", "#notice")
+    page.see("unknown last known: running")
+    page.see("Last known node\nnode2")
+    assert "restarts on" not in page.text("main") and not page.all(".actions"), page.text("body")
