@@ -71,7 +71,7 @@ function directories(overview) {
         key: ({path}) => path,
         columns: {
             Directory: ({path}) => directoryLink(path),
-            "VMs of the cluster": ({vms}) => vms.toLocaleString(),
+            "Current VMs": ({vms}) => vms.toLocaleString(),
             "Last backup": ({newest}) => whenOrNone(newest),
             "Written by": ({nodes}) => nodes.join(", ") || "-",
         },
