@@ -2327,7 +2327,6 @@ interface CallForDocument {
     (...words: ["vm", "list", ...string[]]): Promise<Printed<VmList>>;
     (...words: ["vm", "migrate", ...string[]]): Promise<Printed<Outcome>>;
     (...words: ["vm", "reboot", ...string[]]): Promise<Printed<Outcome>>;
-    (...words: ["vm", "reclaim", ...string[]]): Promise<Printed<Outcome>>;
     (...words: ["vm", "remove", ...string[]]): Promise<Printed<Removed | VmRemoval>>;
     (...words: ["vm", "rename", ...string[]]): Promise<Printed<Renamed>>;
     (...words: ["vm", "reset", ...string[]]): Promise<Printed<Outcome>>;
@@ -2337,7 +2336,7 @@ interface CallForDocument {
     (...words: ["vm", "show", ...string[]]): Promise<Printed<VmDetails>>;
     (...words: ["vm", "start", ...string[]]): Promise<Printed<Outcome>>;
     (...words: ["vm", "stop", ...string[]]): Promise<Printed<Outcome>>;
-    (...words: ["volume", "accept", ...string[]]): Promise<Printed<VolumeAdded>>;
+    (...words: ["volume", "accept", ...string[]]): Promise<Printed<VolumeDetails>>;
     (...words: ["volume", "add", ...string[]]): Promise<Printed<VolumeAdded>>;
     (...words: ["volume", "drain", ...string[]]): Promise<Printed<Outcome>>;
     (...words: ["volume", "list", ...string[]]): Promise<Printed<VolumeList>>;

@@ -40,6 +40,7 @@ struct script {
     char fail_action[32], fail_reason[256], left[256];
     bool keeps_failing, garbage, dies;
     char packages[512];    /* the members of each host's list of packages, as JSON */
+    char details[512];     /* the lines of each VM's details */
     char stays[NAME_SIZE]; /* the VM whose migrations fail */
     char unclear[128];     /* why inventories cannot tell the state of any VM; empty: they can */
     char unknown[64];      /* the request that is refused */

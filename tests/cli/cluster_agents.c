@@ -324,6 +324,13 @@ static void say_vlans(const struct agent *a, GString *out)
     }
 }
 
+static void say_details(const struct agent *a, GString *out)
+{
+    for (const char *at = a->paths; (at = strstr(at, "<uuid>")) != NULL; at++) {
+        g_string_append_printf(out, "vm %.36s\n%s\nend\n", at + strlen("<uuid>"), script.details);
+    }
+}
+
 static void say_nothing(const struct agent *a, GString *out)
 {
     (void)a;
@@ -382,7 +389,7 @@ static const struct action {
 } actions[] = {
     {"certificates", say_no_trouble, true},
     {"check-paths", say_paths, true},
-    {"details", say_nothing, true},
+    {"details", say_details, true},
     {"guest-luns", say_guest_luns, true},
     {"images", say_no_trouble, true},
     {"inventory", inventory, true},
@@ -477,7 +484,7 @@ static void act(const struct agent *a, struct run_result *r, GString *out)
     } else if (strcmp(a->name, "SharedVolume") == 0) {
         r->code = a->exclusive ? exclusive_action(a) : 0;
         g_string_append_printf(out, "size_bytes: 1000000000\nfree_bytes: %u\n", script.room);
-    } else {
+    } else if (a->uuid[0] != '\0') {
         vm_action(a, out);
     }
 }

@@ -23,6 +23,7 @@
  *   storage N WORDS  the output of `host storage` on host N from now on, as in `needs`; it checks immediately
  *   paths N WORDS  likewise the output of `host check-paths` and `host repair-paths`
  *   load N CPU READY [THROTTLED]  percent of a CPU for each VM on host N; all hosts report load
+ *   details WORDS  the hosts report these details of each VM from now on, as in `needs`
  *   lacks N     host N finds no new volume's storage and no LUN; 0: all do
  *   late N      host N's volume agents do not finish; 0: they do again
  *   unknown REQUEST…   the daemon does not know this request
@@ -72,6 +73,17 @@ static void by_hand(const char *rest)
     }
     shell_look(hosts[g->node != 0 ? g->node : g->ended_on].sh);
     rearm(&hosts[g->node != 0 ? g->node : g->ended_on]);
+}
+
+static void report_details(char *lines)
+{
+    (void)g_strlcpy(script.details, g_strdelimit(lines, "|", '\n'), sizeof script.details);
+    for (struct host *h = &hosts[1]; h <= &hosts[HOSTS_MAX]; h++) {
+        if (h->sh != NULL) {
+            h->sh->base.cfg.reports_vm_details = true;
+            rearm(h);
+        }
+    }
 }
 
 static void start(uint32_t id, uint32_t name, bool alone)
@@ -152,6 +164,8 @@ static void order_with_argument(const char *word, char *rest)
         load[1] = (unsigned)strtoul(rest, &rest, 10);
         load[2] = (unsigned)strtoul(rest, NULL, 10);
         script.measures = true;
+    } else if (strcmp(word, "details") == 0) {
+        report_details(rest);
     } else if (strcmp(word, "unknown") == 0) {
         (void)snprintf(script.unknown, sizeof script.unknown, "%s", rest);
     } else if (strcmp(word, "late") == 0) {

@@ -21,7 +21,8 @@ done
 mkdir /run/clusterd /usr/libexec/clusterd
 for program in agents/import/import agents/backup/disks agents/replica/replicas agents/replica/replica \\
     agents/host/host cli/import/cib; do ln -s "$0/$program" /usr/libexec/clusterd; done
-exec "$0/tests/cli/cluster" "$PWD/cluster" "$@"
+"$0/tests/cli/cluster" "$PWD/cluster" "$@"
+exec cat >/dev/null # the host outlives its daemon
 """
 
 
@@ -80,6 +81,5 @@ class Cluster:
         return json.loads(self.sh(shlex.join(["clusterctl", "--json", *words])))
 
     def close(self):
-        self.process.kill()
-        self.process.communicate()
+        self.process.communicate(timeout=PATIENCE_S)
         shutil.rmtree(self.folder)

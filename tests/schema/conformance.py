@@ -168,7 +168,8 @@ def check(words, text):
         if "--xml" in given:
             check_xml(text)
     except Mismatch as mismatch:
-        raise Mismatch(f"of `clusterctl {' '.join(words)[:200]}` differs from xml/output/*.schema: {mismatch}") from None
+        command = " ".join(words)[:200]
+        raise Mismatch(f"of `clusterctl {command}` differs from xml/output/*.schema: {mismatch}") from None
     return None
 
 

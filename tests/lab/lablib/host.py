@@ -9,13 +9,14 @@ import subprocess
 import sys
 import uuid
 
-from . import net, qnetd, standin
+from . import net, outputs, qnetd, standin
 from .bmc import Bmc
 from .cgroup import Cgroup
 from .loop import Disk
 from .shell import LabError, locked, run, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent.parent
+KILLED = 128  # exit statuses from here on report a signal, which may have cut the output
 DISK_MIB = 1024
 PLAIN_DISK_MIB = 16384  # the disks of its guests lie there
 
@@ -244,7 +245,10 @@ class Host:
 
     def run(self, *command, check=True, deadline_s=30, **options):
         """Runs COMMAND on the host and returns the finished process."""
-        return run(*command, prefix=self.cgroup.wrap(self._enter([])), check=check, deadline_s=deadline_s, **options)
+        done = run(*command, prefix=self.cgroup.wrap(self._enter([])), check=check, deadline_s=deadline_s, **options)
+        if command[0] == "clusterctl" and 0 <= done.returncode < KILLED:
+            outputs.compare(self, command[1:], done.stdout)
+        return done
 
     def file(self, path):
         """A path on the host as the machine reaches it."""

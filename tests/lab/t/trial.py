@@ -7,7 +7,8 @@
         check(web1.evidence()["boots"] == 1, "one boot")
 
 At the end of the block every guest's evidence must show no lost write and no second writer, the auditor no
-violation, and after `down` nothing may be left. On a failure the logs are kept; LAB_KEEP=1 keeps the lab itself.
+violation, and after `down` nothing may be left. clusterctl's JSON and XML output must have matched the schemas.
+On a failure the logs are kept; LAB_KEEP=1 keeps the lab itself.
 """
 
 import os
@@ -21,7 +22,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE.parent / "helpers")]
 sys.dont_write_bytecode = True
 
-from lablib import cluster, guest  # noqa: E402
+from lablib import cluster, guest, outputs  # noqa: E402
 from lablib.cluster import FAILED, REFUSED, CommandFailed  # noqa: E402
 from lablib.lab import Lab  # noqa: E402
 from lablib.loop import attached  # noqa: E402
@@ -170,6 +171,8 @@ class Trial:
             seen = one.evidence()
             check(seen["lost_writes"] == 0, f"{name} lost acknowledged writes: {seen}")
             check(seen["double_writers"] == 0, f"{name} had two lives at once: {seen}")
+        faults = outputs.faults(pathlib.Path(sys.argv[0]).name)
+        check(not faults, "; ".join(faults))
 
     def _keep_logs(self):
         target = pathlib.Path(os.environ.get("LAB_LOGS", "/var/tmp/clusterd-lab-logs")) / self.lab.name
