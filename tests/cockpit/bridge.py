@@ -1,6 +1,6 @@
 """Stands in for Cockpit's web server and bridge: it serves the page, and runs clusterctl for it on a simulated cluster.
 
-stand-in/channels.js is the browser's side. It receives messages from GET /events, and sends them by POST /SESSION. A
+stand-in/cockpit.js is the browser's side. It receives messages from GET /events, and sends them by POST /SESSION. A
 message is {channel, command, ...}, with the commands open, data (in base64), done and close."""
 import base64
 import contextlib
@@ -92,10 +92,14 @@ class Session:
                 self.processes[channel].receive(message)
         elif message["payload"] == "fslist1":
             list_directory(self.cluster, message, send)
-        elif message["spawn"][0] == "clusterctl":
-            self.processes[channel] = Process(self.cluster, message, send)
-        else:
+        elif message["spawn"][0] != "clusterctl" or not self.cluster.has_clusterctl:
             send(command="close", problem="not-found")
+        elif (output := self.cluster.replay_for(message["spawn"])) is not None:
+            send(command="data", data=base64.b64encode(output.encode()).decode())
+            if {"--changes", "--follow"}.isdisjoint(message["spawn"]):
+                send(command="close", **{"exit-status": 0})
+        else:
+            self.processes[channel] = Process(self.cluster, message, send)
 
     def close(self):
         for channel in list(self.processes.values()):
@@ -108,7 +112,7 @@ class Handler(http.server.SimpleHTTPRequestHandler):
     def translate_path(self, path):
         path = path.split("?")[0]
         if path == "/base1/cockpit.js":
-            return os.path.join(HERE, "stand-in/channels.js")
+            return os.path.join(HERE, "stand-in/cockpit.js")
         if path.startswith("/static/"):
             return os.environ.get("COCKPIT_ROOT", "") + "/usr/share/cockpit" + os.path.normpath(path)
         return os.path.join(PAGE, os.path.basename(path))
@@ -148,7 +152,8 @@ class Handler(http.server.SimpleHTTPRequestHandler):
         self.end_headers()
 
     def end_headers(self):
-        self.send_header("Cache-Control", "no-store")
+        self.send_header("Cache-Control", "max-age=3600" if self.server.may_cache and self.path != "/events"
+                         else "no-store")
         self.send_header("Content-Security-Policy", "default-src 'self'; object-src 'none'; img-src 'self' data:")
         super().end_headers()
 
@@ -159,24 +164,23 @@ class Handler(http.server.SimpleHTTPRequestHandler):
 class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 64
 
-    def __init__(self):
+    def __init__(self, may_cache):
         super().__init__(("127.0.0.1", 0), Handler)
+        self.may_cache = may_cache
         self.url = f"http://127.0.0.1:{self.server_port}/clusterd/index.html"
         self.cluster, self.sessions, self.lock = None, {}, threading.Lock()
 
     def use(self, cluster):
-        """Ends the present cluster and its commands. Pages that are loaded from now on get this one."""
+        """Ends the commands of the loaded pages. Pages that are loaded from now on get this cluster."""
         with self.lock:
             while self.sessions:
                 self.sessions.popitem()[1].close()
-            if self.cluster:
-                self.cluster.close()
             self.cluster = cluster
 
 
 @contextlib.contextmanager
-def served():
-    with Server() as server:
+def served(may_cache=False):
+    with Server(may_cache) as server:
         in_background(server.serve_forever)
         try:
             yield server

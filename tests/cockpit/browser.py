@@ -1,30 +1,10 @@
-"""Chromium and the page served by the stand-in, for the tests and for look."""
+"""Chromium, for the tests and for look."""
 import contextlib
-import importlib.machinery
-import importlib.util
-import os
 import shutil
 import tempfile
-import threading
 
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
-
-HERE = os.path.dirname(os.path.abspath(__file__))
-
-
-@contextlib.contextmanager
-def served():
-    """The address of index.html; ?scene=NAME chooses what it shows (stand-in/scenes.js)."""
-    loader = importlib.machinery.SourceFileLoader("serve", os.path.join(HERE, "stand-in/serve"))
-    serve = importlib.util.module_from_spec(importlib.util.spec_from_loader("serve", loader))
-    loader.exec_module(serve)
-    server = serve.server(0)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    try:
-        yield f"http://127.0.0.1:{server.server_port}/clusterd/index.html"
-    finally:
-        server.shutdown()
 
 
 @contextlib.contextmanager

@@ -10,6 +10,8 @@
 
 tests/cli/simulated_cluster.py has the cluster's methods."""
 import contextlib
+import itertools
+import json
 import os
 import sys
 
@@ -17,8 +19,9 @@ import bridge
 import browser
 from page import Page
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../cli"))
-from simulated_cluster import Cluster  # noqa: E402
+sys.path += [os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", name) for name in ("cli", "schema")]
+import conformance  # noqa: E402
+from simulated_cluster import ROOT, Cluster  # noqa: E402, F401
 
 # A healthy cluster, in which db1 runs on node1, web1 on node2 and web2 on node3. The VM spare is stopped.
 THREE = """
@@ -30,26 +33,61 @@ while clusterctl status | grep -q 'not confirmed to work'; do sleep 0.05; done
 """
 
 
+class PageCluster(Cluster):
+    def __init__(self, *words):
+        super().__init__(*words)
+        self.has_clusterctl, self.replays = True, {}
+
+    def replay(self, words, *documents):
+        """From now on, the page's commands that begin with these words print these documents, and do not run.
+
+        It is for what this cluster cannot have, such as 8,000 VMs. Make the documents from its real output."""
+        self.replays[tuple(words)] = checked_lines(words, documents)
+
+    def replay_for(self, command):
+        words = tuple(word for word in command[1:] if word != "--json")
+        return next((output for start, output in self.replays.items() if words[:len(start)] == start), None)
+
+
+def checked_lines(words, documents):
+    text = "".join(json.dumps(document) + "\n" for document in documents)
+    conformance.check(["--json", *words], text)
+    return text
+
+
 class SimulatedPage(Page):
     def __init__(self, driver, server):
         super().__init__(driver, server.url)
-        self.server = server
+        self.server, self.shared, self.loads = server, {}, itertools.count()
 
     @property
     def cluster(self):
         return self.server.cluster
 
+    def use(self, cluster):
+        before = self.cluster
+        self.server.use(cluster)
+        if before and before not in self.shared.values():
+            before.close()
+
     def new_cluster(self, script="", *words):
         """Replaces the cluster by a new one, and runs the script there. The words are for cluster.c."""
-        self.driver.get("about:blank")
-        self.server.use(Cluster(*words))
+        self.use(PageCluster(*words))
         self.cluster.sh(script)
         return self.cluster
 
-    def open(self, place="/", user="root"):
+    def shared_cluster(self, prepare):
+        """For tests that change nothing: one cluster for all that give the same function prepare(cluster)."""
+        if prepare in self.shared:
+            self.use(self.shared[prepare])
+        else:
+            prepare(self.new_cluster())
+            self.shared[prepare] = self.cluster
+        return self.cluster
+
+    def open(self, place="/", user="root", cockpit=287):
         """Loads the page anew."""
-        self.driver.get("about:blank")
-        self.driver.get(f"{self.url}?user={user}#{place}")
+        self.driver.get(f"{self.url}?user={user}&cockpit={cockpit}&load={next(self.loads)}#{place}")
         self.until("the page", lambda: self.all("main *, #notice *"))
 
     def asked(self, *words):
@@ -57,9 +95,18 @@ class SimulatedPage(Page):
         return [" ".join(command) for command in self.driver.execute_script("return stand.asked")
                 if set(words) <= set(command)]
 
+    def add_status_line(self, line):
+        """As if the page's `status --changes` had printed it."""
+        self.driver.execute_script("stand.addToStatus(arguments[0])", checked_lines(["status", "--changes"], [line]))
+
+    def close(self):
+        for cluster in {self.cluster, *self.shared.values()} - {None}:
+            cluster.close()
+
 
 @contextlib.contextmanager
 def ready():
-    with bridge.served() as server, browser.opened() as driver:
+    with bridge.served(may_cache=True) as server, browser.opened() as driver:
         browser.resize(driver, 1280, 900)
-        yield SimulatedPage(driver, server)
+        with contextlib.closing(SimulatedPage(driver, server)) as page:
+            yield page

@@ -1,10 +1,10 @@
 """The page follows the cluster's status, recovers from a lost connection, and stays usable with 8,000 VMs, by keyboard,
-in both themes and on a phone. A stand-in replaces Cockpit and clusterctl."""
+in both themes and on a phone."""
 import itertools
-import time
 
 import browser
-from t_page import ready, show  # noqa: F401 (for run)
+from scenes import big, broken, empty, odd, show, show_own, three
+from simulated import THREE, ready  # noqa: F401 (for run)
 
 # WCAG AA: each text against the nearest ground that is painted. The picture's names stand on blocks that are none.
 CONTRASTS = """
@@ -40,22 +40,21 @@ def run(page, script, *values):
 
 
 def test_a_status_change_keeps_existing_elements_and_the_focus(page):
-    show(page, "three")
-    run(page, "window.kept = [...document.querySelectorAll('.nodes > li')];"
-              "document.querySelector('.menu summary').focus()")
-    run(page, "stand.change({nodes: {set: [{...stand.status.nodes[1], state: 'unclean'}], gone: []},"
-              " problems: [{severity: 'risk', about: 'node2', text: \"node 'node2' is lost\", hint: 'look at it'}]})")
-    page.see("node2\nunclean", ".nodes")
-    page.see("At risk")
-    page.see("Look at it")
-    assert run(page, "return kept.every((li) => li.isConnected) && document.activeElement.localName === 'summary'")
-    run(page, "stand.change({nodes: {set: [], gone: ['node2']}, problems: []})")
+    cluster = page.new_cluster(THREE)
+    page.open()
     page.see("No problems found.")
-    assert "node2" not in page.text(".nodes .head")
+    run(page, "window.kept = [...document.querySelectorAll('.nodes > li')];"
+              "document.querySelector('.nodes .menu summary').focus()")
+    cluster.order("broken off no answer", "off node2")
+    page.see("Down now")
+    page.see("no answer")
+    assert run(page, "return kept.every((li) => li.isConnected) && document.activeElement.localName === 'summary'")
+    cluster.sh("clusterctl --yes node confirm-down node2 --force; clusterctl --yes node remove node2")
+    page.until("two nodes", lambda: "node2" not in page.text(".nodes .head"))
 
 
 def test_a_menu_closes_when_something_is_chosen(page):
-    show(page, "three")
+    show(page, three)
     page.all(".nodes .menu summary")[0].click()
     page.click("Drain", ".nodes .menu")
     page.see("Drain", "dialog")
@@ -65,44 +64,49 @@ def test_a_menu_closes_when_something_is_chosen(page):
 
 
 def test_the_last_status_is_shown_while_clusterd_is_unreachable(page):
-    show(page, "three")
-    run(page, "stand.line({error: {code: 'unreachable', message: 'no clusterd', hint: 'is it running?'}})")
-    page.see("hint: is it running?", "#notice")
+    cluster = page.new_cluster(THREE)
+    status = cluster.json("status")
+    page.open()
+    cluster.order("quit")
+    page.see("systemctl status clusterd", "#notice")
     page.see("shows the cluster as of", "#notice")
     assert "db1" in page.text("main") and page.all("body.old")
-    run(page, "stand.line({status: {...stand.status, vms: []}})")
+    page.add_status_line({"status": {**status, "vms": []}})
     page.until("a live picture", lambda: not page.all("body.old, #notice section"))
     page.see("Next steps")
 
 
-def test_next_steps_find_the_fence_problem_by_code(page):
-    show(page, "empty")
+def test_next_steps_follow_the_cluster(page):
+    cluster = show_own(page, empty)
     page.see("Add a fence device", ".next")
-    problem = {"severity": "risk", "about": "prod", "text": "another problem", "hint": "clusterctl fence add --help"}
-    run(page, "stand.change({problems: [arguments[0]]})", {**problem, "code": "another-code"})
+    cluster.sh("clusterctl fence add pdu --agent fence_test --nodes node1,node2,node3 host.node{1=1,2=2,3=3}")
     page.until("no such step", lambda: "Add a fence device" not in page.text(".next"))
-    run(page, "stand.change({problems: [arguments[0]]})", {**problem, "code": "no-fence-device"})
-    page.see("Add a fence device", ".next")
+    page.see("Add a volume", ".next")
 
 
 def test_the_page_reconnects_after_clusterctl_exits(page):
     """As after an upgrade of the package, or when Cockpit's bridge was ended."""
-    show(page, "three")
-    run(page, "stand.end()")
+    show(page, three)
+    run(page, "stand.running('--changes')[0].close({problem: 'terminated', message: 'clusterctl was terminated'})")
     page.see("clusterctl was terminated", "#notice")
     page.until("a live picture", lambda: not page.all("body.old, #notice section"))
 
 
 def test_a_failure_to_load_the_status_shows_its_remedy(page):
-    for scene, remedy in (("denied", "administrative access"), ("unreachable", "systemctl status clusterd"),
-                          ("missing", "clusterd package")):
-        page.driver.get("about:blank")
-        page.driver.get(f"{page.url}?scene={scene}")
-        page.see(remedy, "#notice")
+    cluster = page.new_cluster()
+    page.open(user="otto")
+    page.see("administrative access", "#notice")
+    cluster.has_clusterctl = False
+    page.open()
+    page.see("clusterd package", "#notice")
+    cluster.has_clusterctl = True
+    cluster.order("quit")
+    page.open()
+    page.see("systemctl status clusterd", "#notice")
 
 
 def test_thousands_of_vms_can_be_navigated_sorted_and_filtered(page):
-    show(page, "big", "/vms")
+    show(page, big, "/vms")
     page.see("8,000 VMs")
     assert page.all("table")[0].get_attribute("aria-rowcount") == "8001"
     run(page, "document.querySelector('tbody a').focus()")
@@ -127,7 +131,7 @@ def test_thousands_of_vms_can_be_navigated_sorted_and_filtered(page):
 
 
 def test_the_vm_filter_does_not_apply_to_a_nodes_view(page):
-    show(page, "three", "/node/node2")
+    show(page, three, "/node/node2")
     unfiltered = page.until("the count", lambda: page.text(".count"))
     page.go("/vms")
     page.until("all VMs", lambda: page.text(".count") != unfiltered)
@@ -142,27 +146,25 @@ def test_the_vm_filter_does_not_apply_to_a_nodes_view(page):
 
 def test_selecting_moves_no_row(page):
     top = "return document.querySelector('.vms tbody tr:not(.gap)').getBoundingClientRect().top"
-    for scene, place in (("three", "/vms"), ("big", "/vms"), ("three", "/node/node2")):
+    for scene, place in ((three, "/vms"), (big, "/vms"), (three, "/node/node2")):
         show(page, scene, place)
         page.until("all cards", lambda: "Loading" not in page.text("main"))
         run(page, "document.querySelector('tbody [type=checkbox]').scrollIntoView({block: 'center'})")
         before = run(page, top)
         page.all("tbody [type=checkbox]")[0].click()
         page.see("1 selected")
-        assert run(page, top) == before, f"{scene}{place}"
+        assert run(page, top) == before, f"{scene.__name__}{place}"
         assert run(page, "return document.querySelector('.choice').getBoundingClientRect().bottom <= innerHeight + 1")
 
 
-def test_bars_say_whether_they_show_allocation_or_load(page):
-    show(page, "three", "/node/node2")
-    page.see("CPUs in use", ".cpus")
-    show(page, "big")
+def test_bars_say_that_they_show_allocation(page):
+    show(page, big)
     page.see("the memory allocated to VMs")
 
 
 def test_closing_a_dialog_does_not_scroll(page):
     """The button that opened it is gone, so the focus goes to the whole view."""
-    show(page, "big", "/vms")
+    show(page, big, "/vms")
     page.all("tbody [type=checkbox]")[0].click()
     page.click("Migrate")
     page.see("Migrate", "dialog h2")
@@ -173,25 +175,26 @@ def test_closing_a_dialog_does_not_scroll(page):
 
 
 def test_the_theme_follows_cockpit_and_has_enough_contrast(page):
+    show(page, empty)
     for style, version in itertools.product(("dark", "light"), (287, 337)):
         run(page, "localStorage.setItem('shell:style', arguments[0])", style)
-        for scene, place in (("broken", "/"), ("empty", "/"), ("three", "/vms"), ("three", "/events"),
-                             ("three", "/vm/db1")):
-            show(page, f"{scene}&cockpit={version}", place)
-            time.sleep(0.2)
+        for scene, place in ((broken, "/"), (empty, "/"), (three, "/vms"), (three, "/events"),
+                             (three, "/vm/db1")):
+            show(page, scene, place, cockpit=version)
+            page.until("all cards", lambda: "Loading" not in page.text("main"))
             faint = run(page, CONTRASTS)
             assert bool(page.all("html.dark")) == (style == "dark")
             assert bool(page.all("html.patternfly6")) == (version == 337)
-            assert not faint, f"{style} {version} {scene}{place}: {faint}"
+            assert not faint, f"{style} {version} {scene.__name__}{place}: {faint}"
     run(page, "dispatchEvent(new CustomEvent('cockpit-style', {detail: {style: 'dark'}}))")
     assert page.all("html.dark"), "at once when the user chooses"
 
 
 def test_a_phone_needs_no_horizontal_scrolling(page):
     browser.resize(page.driver, 320, 600)  # as 1280 points at 400 %
-    for scene, place in (("broken", "/"), ("odd", "/"), ("odd", "/vms"), ("big", "/"), ("three", "/node/node1"),
-                         ("three", "/vm/db1"), ("three", "/replicas"), ("three", "/volumes")):
+    for scene, place in ((broken, "/"), (odd, "/"), (odd, "/vms"), (big, "/"), (three, "/node/node1"),
+                         (three, "/vm/db1"), (three, "/replicas"), (three, "/volumes")):
         show(page, scene, place)
         wide = run(page, "return document.documentElement.scrollWidth")
-        assert wide <= 320, f"{scene}{place} is {wide} wide"
+        assert wide <= 320, f"{scene.__name__}{place} is {wide} wide"
     browser.resize(page.driver, 1280, 900)

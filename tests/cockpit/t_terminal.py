@@ -1,9 +1,7 @@
 """The serial console's terminal handles escape sequences and keys, and reconnects without taking over another session.
-No cluster is needed."""
-import contextlib
-
-import browser
-from page import Page
+The test plays the guest."""
+from scenes import show, three
+from simulated import ready  # noqa: F401 (for run)
 
 # Shows the consoles of a running VM. `channels` has what the page has spawned, and the test plays their other end.
 SHOW = """const done = arguments[0];
@@ -44,21 +42,12 @@ OUTPUTS = [
 ]
 
 
-@contextlib.contextmanager
-def ready():
-    with browser.served() as url, browser.opened() as driver:
-        browser.resize(driver, 1280, 900)
-        yield Page(driver, url)
-
-
 def run(page, script, *arguments):
     return page.driver.execute_script(script, *arguments)
 
 
 def show_serial(page):
-    page.driver.get("about:blank")
-    page.driver.get(f"{page.url}?scene=three#/")
-    page.until("the page", lambda: page.all("main *"))
+    show(page, three)
     page.driver.execute_async_script(SHOW)
     page.see("does not include noVNC", ".console")
     page.click("Serial")
