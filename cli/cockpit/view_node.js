@@ -16,7 +16,7 @@ import {unfiltered, vmTable} from "./vm_table.js";
 
 /** @param {NodeLoss} loss */
 function outlook({outlook: obstacle, detection_ms: detection, fence_ms: fencing}) {
-    return obstacle || fencing === null ? element("p", {class: "bad"}, obstacle && `${capitalized(obstacle)}.`)
+    return obstacle || fencing === null ? element("p", {class: "bad"}, obstacle && capitalized(obstacle))
         : element("p", {}, `Detecting the loss takes ${seconds(detection)}, and fencing about ${seconds(fencing)}. `,
             "Each guest's boot time is additional.");
 }

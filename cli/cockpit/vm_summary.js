@@ -87,7 +87,7 @@ function forecast(vm, loss) {
         return null;
     }
     return failover.to ? element("span", {}, "restarts on ", link("node", failover.to))
-        : bad(`${failover.outcome === "unknown" ? "unknown" : "no restart"}: ${failover.why}`);
+        : bad(`${failover.outcome === "down" ? "no restart: " : ""}${failover.why}`);
 }
 
 /** @param {Vm} vm @param {VmDetails|null} more @param {NodeLoss|null} loss */
