@@ -4,7 +4,7 @@ import {element} from "./dom.js";
 import {gapNotice} from "./entries.js";
 import {trouble} from "./hints.js";
 import {seconds, when} from "./moments.js";
-import {counted, link, remark, state} from "./parts.js";
+import {counted, link, state} from "./parts.js";
 import {keepCurrent} from "./refresh.js";
 import {partLabel, timeline} from "./timeline.js";
 
@@ -62,16 +62,17 @@ function summary(r) {
 /** @param {RecoveredVm} vm */
 function row(vm) {
     const word = vm.closed || (vm.displaced_by && vm.state === "waiting" ? "displaced" : vm.state);
+    const remarks = [vm.former_name && `formerly ${vm.former_name}`,
+        vm.displaced_by && vm.up && `displaced by ${vm.displaced_by}`];
 
     return element("tr", {},
-        element("th", {scope: "row"}, vm.closed === "removed" ? vm.vm : link("vm", vm.vm), " ",
-            remark([vm.former_name && `formerly ${vm.former_name}`,
-                vm.displaced_by && `displaced by ${vm.displaced_by}`].filter(Boolean).join(", "))),
+        element("th", {scope: "row"}, vm.closed === "removed" ? vm.vm : link("vm", vm.vm)),
         element("td", {}, state(word)),
         element("td", {}, vm.to ? link("node", vm.to) : "-"),
         ...[lasted(vm.confirmed, vm.decided), lasted(vm.decided, vm.started), lasted(vm.started, vm.up),
             lasted(vm.lost, vm.up)].map((text) => element("td", {class: "number"}, text)),
-        element("td", {}, vm.why, vm.error !== vm.why && vm.error && element("p", {class: "hint"}, vm.error)));
+        element("td", {}, [...remarks, vm.why].filter(Boolean).join("; "),
+            vm.error !== vm.why && vm.error && element("p", {class: "hint"}, vm.error)));
 }
 
 /** @param {Recovery} r */

@@ -87,8 +87,10 @@ static int kit_set_aside(void *ctx, const char *why, struct err *err)
 
 static int kit_history_add(void *ctx, const struct history_row *row)
 {
-    (void)row;
-    ((struct kit *)ctx)->rows++;
+    struct kit *k = ctx;
+
+    k->rows++;
+    k->quorum_outages += strcmp(row->kind, event_key(EV_QUORUM_OUTAGE)) == 0;
     return 0;
 }
 

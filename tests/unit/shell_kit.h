@@ -45,6 +45,7 @@ struct kit {
     unsigned disk_ms;                  /* … and it takes so long to fail */
     const struct journal_load *reload; /* what the next load finds; what it owns is taken over */
     unsigned writes, set_asides, rows;
+    unsigned quorum_outages;      /* among the rows */
     uint32_t trim_days, trim_mib; /* to which the history was trimmed last */
     bool trim_more;               /* … and there is more to trim */
     node_set listed;              /* corosync's node list, as the shell wants it */

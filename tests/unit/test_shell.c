@@ -788,9 +788,35 @@ static void a_blocked_qemu_is_frozen_only_while_it_makes_no_progress(void **unus
     stalls_fini(&stalls);
 }
 
+/* A node that keeps its majority has not lost quorum, unless it waits for a coordinator far too long. */
+static void a_wait_for_a_coordinator_is_no_loss_of_quorum(void **state)
+{
+    static const struct {
+        unsigned ms;
+        bool lost_majority, is_recorded;
+    } outages[] = {{6600, false, false}, {6600, true, true}, {OUTAGE_ELECTION_MS, false, true}};
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    kit_pass(&k, OUTAGE_ELECTION_MS);
+    for (size_t i = 0; i < sizeof outages / sizeof outages[0]; i++) {
+        struct outage *o = &k.sh->outage;
+
+        o->unreported = true;
+        o->lost_majority = outages[i].lost_majority;
+        o->began_ms = k.now - outages[i].ms;
+        o->ended_ms = k.quorum_outages = 0;
+        kit_pass(&k, 1000);
+        assert_int_equal(k.quorum_outages, outages[i].is_recorded);
+    }
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_wait_for_a_coordinator_is_no_loss_of_quorum),
         cmocka_unit_test(a_blocked_qemu_is_frozen_only_while_it_makes_no_progress),
         cmocka_unit_test(inventory_states),
         cmocka_unit_test(inventory_refuses),

@@ -389,7 +389,8 @@ static void old_rows_are_trimmed_in_several_jobs(void **state)
     }
     begin_read(&r);
     run_until(&r.answers, 1);
-    assert_int_equal(r.rows, 0);
+    assert_int_equal(r.rows, 1); /* only the gap */
+    assert_int_equal(r.last.gap.last, 1200);
     end();
 }
 
