@@ -631,7 +631,8 @@ interface HostMigration {
     reason: string;
     /** The disk data to copy. */
     bytes: number;
-    pool?: string | null;
+    transport: string | null;
+    pool: string | null;
     /** Not in a dry run. */
     took_ms?: number;
     disks: MigratedDisk[];
@@ -790,7 +791,7 @@ interface MigratedDisk {
     action: "copy" | "stay" | "eject";
     reason: string;
     from: string;
-    to?: string | null;
+    to: string | null;
     bytes: number;
 }
 

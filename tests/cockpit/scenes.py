@@ -50,9 +50,9 @@ def three(cluster):
 
 
 def broken(cluster):
-    """node2 is lost and cannot be fenced, the volume is nearly full, and the VM spare cannot start."""
+    """node2 is lost and cannot be fenced, the volume is nearly full, and db1 blocks the drain of node1."""
     cluster.order("room 1000000")
-    cluster.sh(THREE + "clusterctl vm set db1 migration=none")
+    cluster.sh(THREE + "clusterctl vm set db1 migration=none; clusterctl --no-wait node drain node1")
     cluster.order("broken off connection timed out", "off node2")
     wait_for(cluster, "status", "connection timed out")
 
@@ -77,10 +77,10 @@ def noquorum(cluster):
 
 
 def updating(cluster):
-    """A rolling update waits for a migration."""
-    cluster.sh(THREE)
-    cluster.order("slow 600000")
-    cluster.sh("clusterctl --yes --no-wait update --run /bin/true --reboot never")
+    """A rolling update waits for a VM that cannot migrate."""
+    cluster.sh(THREE + """
+        clusterctl vm set web1 migration=none
+        clusterctl --yes --no-wait update node2 node3 --run /bin/true --blocked wait""")
 
 
 def odd(cluster):

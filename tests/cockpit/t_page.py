@@ -100,8 +100,8 @@ def test_a_lost_node_and_its_vms_are_one_problem(page):
     page.see("8 VMs are down for lack of memory", ".problems .impact")
     assert "node3" in page.text(".problems.down li") and page.text(".problems.down h2 .label") == "1"
     assert len(page.all(".consequences li")) == 3
-    page.click("Show 5 more consequences")
-    page.until("all consequences", lambda: len(page.all(".consequences li")) == 8)
+    page.click("Show 6 more consequences")
+    page.until("all consequences", lambda: len(page.all(".consequences li")) == 9)
     page.see("Zone a\n0 of 1 node online", ".nodes")
     page.see("Zone 'b' loses power", page.card("What would happen if"))
     page.go("/vm/app7")
