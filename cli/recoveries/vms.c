@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A VM is in several recoveries if a node is lost while it starts the VM. */
-#define EACH_PENDING(p, vm) for (struct recovered *p = vms_pending(vm); p != NULL; p = p->earlier)
+/* Sets `p` to each entry. A VM is down in several recoveries if a node is lost while it starts the VM. */
+#define EACH_PENDING(vm) for (struct recovered *p = vms_pending(vm); p != NULL; p = p->earlier)
 
 struct recovered *vms_pending(const struct known_vm *vm)
 {
@@ -39,7 +39,7 @@ void vms_close(struct known_vm *vm, enum recovered_closed how)
         [CLOSED_UNKNOWN] = "the outcome is missing from this node's audit trail",
     };
 
-    EACH_PENDING(p, vm)
+    EACH_PENDING(vm)
     {
         p->state = RECOVERED_FAILED;
         p->closed = how;
@@ -60,7 +60,7 @@ void vms_add_interrupted_starts(struct recoveries *r, struct recovery *v)
         if (strcmp(vm->starts_on, v->node) != 0) {
             continue;
         }
-        EACH_PENDING(p, vm)
+        EACH_PENDING(vm)
         {
             p->state = RECOVERED_WAITING;
             (void)snprintf(p->error, sizeof p->error,
@@ -188,7 +188,7 @@ static void record_start_begin(struct recoveries *r, const struct row *e, struct
     if (vms_pending(vm) == NULL) {
         old_vms_add_started(r, e);
     }
-    EACH_PENDING(p, vm)
+    EACH_PENDING(vm)
     {
         record_decision(e, p);
         recovery_copy_reason(p->place, e->why);
@@ -198,7 +198,7 @@ static void record_start_begin(struct recoveries *r, const struct row *e, struct
 static void record_start_job(const struct row *e, struct known_vm *vm)
 {
     (void)g_strlcpy(vm->starts_on, e->node, sizeof vm->starts_on);
-    EACH_PENDING(p, vm)
+    EACH_PENDING(vm)
     {
         record_decision(e, p);
         p->starts++;
@@ -216,7 +216,7 @@ static void record_running(const struct row *e, struct known_vm *vm)
     vm->up_ms = e->ms;
     vm->ended_ms = 0;
     vm->starts_on[0] = '\0';
-    EACH_PENDING(p, vm)
+    EACH_PENDING(vm)
     {
         if (e->node[0] != '\0') {
             (void)g_strlcpy(p->to, e->node, sizeof p->to);
@@ -233,7 +233,7 @@ static void record_job_result(const struct row *e, struct known_vm *vm)
         record_running(e, vm);
         return;
     }
-    EACH_PENDING(p, vm)
+    EACH_PENDING(vm)
     {
         if (row_has_field(e, "failed")) {
             p->state = RECOVERED_FAILED; /* a later start attempt overwrites this state */
@@ -330,7 +330,7 @@ void recoveries_add_waiting_vm(struct recoveries *r, struct json_object *listed,
     } else if (vms_pending(vm) == NULL) {
         old_vms_add_waiting(r, vm, owner);
     }
-    EACH_PENDING(p, vm)
+    EACH_PENDING(vm)
     {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
         p->never_restarts = strcmp(out_text(listed, "priority"), "none") == 0;

@@ -25,7 +25,8 @@ def test_a_recovery_follows_waiting_and_displaced_vms(page):
 
 
 def test_a_gap_in_the_events_is_named(page):
-    cluster = page.new_cluster("clusterctl volume add vol1 --source /srv/vol1; mkdomain db1 | clusterctl vm add -", "old")
+    cluster = page.new_cluster("clusterctl volume add vol1 --source /srv/vol1; mkdomain db1 | clusterctl vm add -",
+                               "old")
     cluster.order("upgrade node1", "upgrade node2", "upgrade node3", "talk node3")
     # A rise of the feature level takes a snapshot, so no replay can refill the deleted file.
     cluster.sh("until clusterctl events | grep -q feature-level; do sleep 0.05; done")
