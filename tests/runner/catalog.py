@@ -9,7 +9,8 @@ from .sources import TOP, with_imports
 
 NO_DOCS = ["!*.md", "!*.8"]
 PRODUCT = ["configure.ac", "Makefile.am", "clusterd", "agents", "cli", "xml", "packaging"]
-LAB = [*PRODUCT, *NO_DOCS, *(f"tests/lab/{name}" for name in "Makefile.inc guest host lab lablib standin".split())]
+LAB = [*PRODUCT, *NO_DOCS, "tests/schema",
+       *(f"tests/lab/{name}" for name in "Makefile.inc guest host lab lablib standin".split())]
 SIMULATORS = ["configure.ac", "Makefile.am", "clusterd", "tests/sim", *NO_DOCS]
 LAB_MODULES = ["tests/lab/t", "tests/lab/helpers"]
 NO_LAB_TESTS = [f"!{directory}/*" for directory in LAB_MODULES]
@@ -29,11 +30,13 @@ SIMULATIONS = [
     ("sim64", 45, 20, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128"),
     ("journal", 60, 100000, JSIM),
 ]
-# So do these lab tests, with these commands.
+# So do these lab tests, with these commands. They can take longer than the test's default.
+RANDOM_LAB_DEADLINE_S = 3600
 RANDOM_LAB_TESTS = {
     "lab/disk-sequences": "{} 60 $SEED $((SEED + 1)) $((SEED + 2))",
     "lab/soak-operations": "SOAK_SEED=$SEED {}",
     "lab/soak-two-hosts": "SOAK_SEED=$SEED {}",
+    "lab/views-agree": "{} --seed $SEED --steps 200",
     "lab/vm-restart-random": "{} --seed $SEED",
 }
 # The other parts: name, a rough guess of the minutes, inputs, command.
@@ -103,7 +106,7 @@ def _lab_test(path):
         return re.findall(f"^# {pattern}$", source, re.MULTILINE)
 
     script = f"tests/lab/t/{path.name}"
-    without_page = [] if path.name.startswith("cockpit-") else ["!cli/cockpit/*"]
+    without_page = [] if path.name.startswith(("cockpit-", "views-")) else ["!cli/cockpit/*"]
     manual_pages = [f"docs/{name}" for name in re.findall(r'"(?:docs/)?([\w-]+\.md)"', source)]
     inputs = [*LAB, *without_page, *manual_pages, *with_imports(script, [*LAB_MODULES, "tests/cockpit"])]
     deadline_s = int((marks(r"deadline: (\d+)") or [300])[0])
@@ -148,7 +151,8 @@ def _with_new_seeds(test: Test) -> Test:
     if test.name not in RANDOM_LAB_TESTS:
         return test
     return dataclasses.replace(test, name=test.name.replace("lab/", "long/"), searches=True,
-                               command=RANDOM_LAB_TESTS[test.name].format(test.command))
+                               command=RANDOM_LAB_TESTS[test.name].format(test.command),
+                               deadline_s=max(test.deadline_s, RANDOM_LAB_DEADLINE_S))
 
 
 def every_test():

@@ -26,6 +26,7 @@ LAB_TESTS = """
     migrate-96-gib migrate-exclusive migrate-warm-faults mirror-host-dies
     disk-last-copy disk-locks volume-lvm
     replica-failover
+    views-agree
     manual-examples vm-clone vm-create-faults vm-create-operation vm-snapshots
 """.split()
 # These run alone, and their timed_check() limits are enforced. No benchmark measures what they limit.
