@@ -24,7 +24,7 @@ static const char *format_node_names(struct json_object *nodes, bool has_network
         if (has == has_network) {
             len += (size_t)snprintf(out + len, size - len, "%s%s%s", len > 0 ? ", " : "", out_text(o, "name"),
                                     strcmp(state, "down") == 0      ? " (down)"
-                                    : strcmp(state, "unknown") == 0 ? " (not reported yet)"
+                                    : strcmp(state, "unknown") == 0 ? " (no report)"
                                                                     : "");
         }
     }

@@ -6,6 +6,7 @@
 #include "core/network/network.h"
 #include "core/network/vlan.h"
 #include "service/view_impl.h"
+#include "service/view_state.h"
 #include "service/vlan_guests.h"
 
 /* Returns a node's state in the network: "up" or "down" for its link, "missing" if it has no address
@@ -32,7 +33,9 @@ static struct json_object *network_to_json(const struct view *v, const struct ne
         place = json_object_new_object();
         view_put_text(place, "name", node->name);
         view_put_text(place, "address", n->address[id]);
-        view_put_text(place, "state", node_network_state(n, id));
+        view_put_text(place, "state",
+                      (view_unreachable_nodes(v) & NODE_BIT(id)) != 0 ? STATE_UNKNOWN
+                                                                      : node_network_state(n, id));
         append_json(nodes, place);
     }
     view_put_fields(v, o, &network_type, n);
@@ -53,7 +56,7 @@ struct json_object *view_networks(const struct view *v)
 struct json_object *view_vlans(const struct view *v)
 {
     struct json_object *list = json_object_new_array();
-    const node_set online = view_nodes_online(v->s);
+    const node_set online = view_nodes_online(v->s) & ~view_unreachable_nodes(v);
 
     for (unsigned i = 0; i < v->s->vlans; i++) {
         const struct vlan *vlan = v->s->vlan[i];
