@@ -86,7 +86,8 @@ export class Session {
      */
     async check(options) {
         const generation = this.generation;
-        const vm = await call("vm", "show", "--", this.vmName).catch((error) => error);
+        const vm = await call("vm", "show", "--", this.vmName)
+            .catch((/** @type {import("./clusterctl.js").Refusal} */ error) => error);
 
         if (generation !== this.generation) {
             return;
@@ -94,7 +95,7 @@ export class Session {
         const situation = vm instanceof Error ? "" : JSON.stringify([vm.state, vm.node, vm.operation]);
 
         if (vm instanceof Error) {
-            this.report({state: "failed", message: vm.message, hint: /** @type {any} */ (vm).hint});
+            this.report({state: "failed", message: vm.message, hint: vm.hint});
         } else if (!vm.node) {
             this.report({state: "waiting", message: `The VM is ${vm.state}. Its console opens when it runs.`});
         } else if (situation !== this.attempted) {

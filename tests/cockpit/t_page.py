@@ -96,12 +96,12 @@ def test_problems_are_ranked(page):
 
 
 def test_a_lost_node_and_its_vms_are_one_problem(page):
-    show(page, crowded)
+    consequences = sum(bool(problem["cause"]) for problem in show(page, crowded).json("status")["problems"])
     page.see("8 VMs are down for lack of memory", ".problems .impact")
     assert "node3" in page.text(".problems.down li") and page.text(".problems.down h2 .label") == "1"
     assert len(page.all(".consequences li")) == 3
-    page.click("Show 6 more consequences")
-    page.until("all consequences", lambda: len(page.all(".consequences li")) == 9)
+    page.click(f"Show {consequences - 3} more consequences")
+    page.until("all consequences", lambda: len(page.all(".consequences li")) == consequences)
     page.see("Zone a\n0 of 1 node online", ".nodes")
     page.see("Zone 'b' loses power", page.card("What would happen if"))
     page.go("/vm/app7")
@@ -209,7 +209,7 @@ def test_a_destructive_action_shows_clusterctls_warning_first(page):
     page.click("Stop")
     page.field("--force").click()
     page.click("Stop", "dialog")
-    page.see("VM 'db1' will be powered off immediately", "dialog")
+    page.see("db1 will be powered off immediately", "dialog")
     assert page.focused() == "Cancel"
     assert not page.asked("--yes")
     page.click("Continue", "dialog")
@@ -264,7 +264,7 @@ def test_each_command_is_one_task_with_its_real_result(page):
                ("vlan-add", None, None, "alice", "vlan-add dmz id=20 parent=br0"),
                ("node-vlans", None, None, None, "node 1 cannot connect to VLAN 'dmz': no device")]
     cluster.replay(["events"], *[
-        {**real, "index": i, "kind": kind, "op": op, "vm": vm, "text": text,
+        {**real, "time": "2026-01-31T02:00:00Z", "index": i, "kind": kind, "op": op, "vm": vm, "text": text,
          "node": "node1" if kind == "node-vlans" else None, "why": by and f"requested by {by}@node1", "user": by}
         for i, (kind, op, vm, by, text) in enumerate(entries)])
     page.open("/events")
