@@ -103,9 +103,14 @@ def test_a_lost_node_and_its_vms_are_one_problem(page):
     page.click(f"Show {consequences - 3} more consequences")
     page.until("all consequences", lambda: len(page.all(".consequences li")) == consequences)
     page.see("Zone a\n0 of 1 node online", ".nodes")
-    page.see("Zone 'b' loses power", page.card("What would happen if"))
     page.go("/vm/app7")
     page.see("should be running", ".problems")
+
+
+def test_the_overview_forecasts_the_loss_of_a_zone(page):
+    page.new_cluster(THREE + "for node in node1:a node2:b node3:c; do clusterctl node set ${node/:/ zone=}; done")
+    page.open()
+    page.see("Zone 'b' loses power", page.card("What would happen if"))
 
 
 def test_the_search_finds_names_tags_and_addresses(page):
