@@ -44,6 +44,7 @@ libcli_a_SOURCES = \
 	cli/cmd/site.c \
 	cli/cmd/site_host.c cli/cmd/site_host.h \
 	cli/cmd/status.c \
+	cli/cmd/status_check.c cli/cmd/status_check.h \
 	cli/cmd/trial.c \
 	cli/cmd/drill.c \
 	cli/cmd/update.c \

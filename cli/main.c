@@ -3,6 +3,7 @@
 
 #include "host/ask.h"
 #include "cli.h"
+#include "cmd/status_check.h"
 #include "request/names.h"
 #include "request/outcome.h"
 #include "request/permission.h"
@@ -89,11 +90,11 @@ static int run_command_line(struct cli *c, char **word, unsigned n)
 }
 
 /* Returns the part of an argument that may be a secret, or NULL: an address, the
- * value of a KEY=VALUE pair, a pairing key or an alert's recipient. */
+ * value of a KEY=VALUE pair, a pairing key, or an alert's recipient or webhook. */
 static char *find_secret(char *word, const char *previous)
 {
-    if (strcmp(previous, "--key") == 0 || strcmp(previous, "--recipient") == 0 || strchr(word, '@') != NULL ||
-        strstr(word, "://") != NULL) {
+    if (strcmp(previous, "--key") == 0 || strcmp(previous, "--recipient") == 0 ||
+        strcmp(previous, "--webhook") == 0 || strchr(word, '@') != NULL || strstr(word, "://") != NULL) {
         return word;
     }
     return strpbrk(word, "=?");
@@ -114,9 +115,10 @@ static struct json_object *hide_arguments(char **word, unsigned n)
     return copy;
 }
 
-static int run(char **word, unsigned n, struct worker *worker)
+/* If `collected` is not NULL, it receives the result or the error as a document. */
+static int run(char **word, unsigned n, struct worker *worker, struct json_object *collected)
 {
-    struct cli c = {.timeout_ms = -1, .worker = worker};
+    struct cli c = {.timeout_ms = -1, .worker = worker, .collected = collected};
     int rc;
 
     /* Detect the output format first, so that even a parse error is printed in that format. */
@@ -124,6 +126,7 @@ static int run(char **word, unsigned n, struct worker *worker)
         c.json |= strcmp(word[i], "--json") == 0;
         c.xml |= strcmp(word[i], "--xml") == 0;
     }
+    c.json |= collected != NULL && !c.xml;
     rc = run_command_line(&c, word, n);
 
     call_free_client(c.client);
@@ -134,18 +137,32 @@ static int run(char **word, unsigned n, struct worker *worker)
     return rc;
 }
 
+static int run_as_plugin(char **word, unsigned n)
+{
+    AUTO_JSON struct json_object *documents = json_object_new_array();
+
+    (void)run(word, n, NULL, documents);
+    return status_check_report(documents);
+}
+
+/* Returns the exit status. */
 static int run_for_user(char **typed, unsigned n)
 {
     AUTO_JSON struct json_object *copy = hide_arguments(typed, n);
     AUTO_FREE char **word = calloc(n + 1, sizeof *word);
+    int rc;
 
     if (word == NULL) {
-        return RC_NO_MEMORY;
+        return rc_exit_status(RC_NO_MEMORY);
     }
     for (unsigned i = 0; i < n; i++) {
         word[i] = (char *)(uintptr_t)text_at(copy, i);
     }
-    return run(word, n, NULL);
+    if (status_check_is_requested(word, n)) {
+        return run_as_plugin(word, n);
+    }
+    rc = run(word, n, NULL, NULL);
+    return rc == RC_SHUTDOWN_CANCELLED ? EXIT_SHUTDOWN_CANCELLED : rc_exit_status(rc);
 }
 
 int main(int argc, char **argv)
@@ -154,10 +171,9 @@ int main(int argc, char **argv)
     int rc;
 
     if (argc != 3 || strcmp(argv[1], "_create") != 0) {
-        rc = run_for_user(argv + 1, (unsigned)argc - 1);
-        return rc == RC_SHUTDOWN_CANCELLED ? EXIT_SHUTDOWN_CANCELLED : rc_exit_status(rc);
+        return run_for_user(argv + 1, (unsigned)argc - 1);
     }
-    rc = worker_init(&worker, argv[2]) ? run(worker.word, worker.words, &worker) : RC_BAD_INPUT;
+    rc = worker_init(&worker, argv[2]) ? run(worker.word, worker.words, &worker, NULL) : RC_BAD_INPUT;
     worker_fini(&worker, rc);
     return rc_exit_status(rc);
 }

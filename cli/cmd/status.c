@@ -6,6 +6,7 @@
 #include "view/lists.h"
 #include "output/output.h"
 #include "request/query.h"
+#include "status_check.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -286,6 +287,9 @@ static int run_status(struct cli *c)
     AUTO_JSON struct json_object *status = NULL;
     int rc;
 
+    if (cli_flag(c, "check")) {
+        return status_check_run(c);
+    }
     if (cli_flag(c, "changes") && (!c->json || c->xml || cli_flag(c, "watch"))) {
         return cli_refuse(c, RC_USAGE, "for a live text view: clusterctl status --watch",
                           "--changes requires --json and cannot be combined with --xml or --watch");

@@ -10,13 +10,19 @@ const struct command status_commands[] = {
                 "knew, and marks it as such.\n\n"
                 "Only the first 50 VMs with a problem are listed; the rest are counted. `clusterctl vm list` "
                 "shows all VMs, and `clusterctl explain vm VM` shows why a VM is waiting. "
-                "docs/problems.md explains each problem.",
+                "docs/problems.md explains each problem.\n\n"
+                "With --check, the exit status is 0 (OK), 1 (WARNING: a problem of the severity risk), 2 "
+                "(CRITICAL: the severity down, or no quorum) or 3 (UNKNOWN: any error). --timeout then "
+                "limits the wait for clusterd (default: 9 s). See docs/monitoring.md.",
      .arg = {{.option = "all", .level = ACCESS_VIEW, .help = "list all consequences of each cause, with their hints"},
              {.option = "watch", .level = ACCESS_VIEW,
               .help = "refresh every second until Ctrl-C"},
              {.option = "changes", .level = ACCESS_VIEW,
               .help = "with --json: print the status once, then each change as one JSON object per line, "
-                      "until interrupted"}}},
+                      "until interrupted"},
+             {.option = "check", .level = ACCESS_VIEW,
+              .help = "act as a Nagios plugin: print a summary with performance data, and the problems"},
+             {.key = "summary", .level = ACCESS_VIEW}}},
     {.name = NULL},
 };
 

@@ -75,6 +75,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_outage.c \
 	clusterd/service/view_quorum.c \
 	clusterd/service/view_secret.c clusterd/service/view_secret.h \
+	clusterd/service/view_summary.c clusterd/service/view_summary.h \
 	clusterd/service/view_shutdown.c \
 	clusterd/service/view_site.c \
 	clusterd/service/view_spare.c \

@@ -1,12 +1,13 @@
 /* serve_cluster.c - handles cluster-wide requests: status, quorum, options, arm and disarm. */
 #include "service/address.h"
 #include "service/handler.h"
+#include "service/view_summary.h"
 
 #include <string.h>
 
 static int handle_status(struct call *c, struct json_object **result)
 {
-    *result = view_status(&c->view);
+    *result = arg_flag(c, "summary") ? view_summary(&c->view) : view_status(&c->view);
     return 0;
 }
 

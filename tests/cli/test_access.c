@@ -46,7 +46,7 @@ static const struct right {
     {"role mine", ACCESS_VIEW, ""},
     {"rule list", ACCESS_VIEW, ""},
     {"site list", ACCESS_VIEW, ""},
-    {"status", ACCESS_VIEW, ""},
+    {"status", ACCESS_VIEW, "summary"},
     {"status news", ACCESS_VIEW, "after"},
     {"vm backup overview", ACCESS_VIEW, ""},
     {"vm list", ACCESS_VIEW, "node only=down|dependent|templates"},
