@@ -26,6 +26,12 @@ pkglibexec_PROGRAMS += agents/mail
 agents_mail_SOURCES = agents/mail.c
 agents_mail_LDADD = libagents.a
 
+# The alert program that posts to a webhook.
+pkglibexec_PROGRAMS += agents/webhook
+agents_webhook_SOURCES = agents/webhook.c
+agents_webhook_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(CURL_CFLAGS)
+agents_webhook_LDADD = libjson.a libcommon.a $(JSON_LIBS) $(CURL_LIBS)
+
 # Listens for the watchdogs and panics of guests.
 pkglibexec_PROGRAMS += agents/guest-events
 agents_guest_events_SOURCES = agents/guest_events.c

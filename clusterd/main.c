@@ -425,6 +425,7 @@ static int make_parts(struct daemon *d, struct err *err)
                                    .run_dir = d->conf.run_dir,
                                    .host_program = CLUSTERD_HOST_PROGRAM,
                                    .mail_program = CLUSTERD_MAIL_PROGRAM,
+                                   .webhook_program = CLUSTERD_WEBHOOK_PROGRAM,
                                    .keeper_program = CLUSTERD_KEEPER_PROGRAM,
                                    .session = d->session,
                                    .done = on_run_done,

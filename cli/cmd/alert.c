@@ -26,7 +26,9 @@ static void print_alert_list(struct json_object *document)
         struct json_object *o = json_object_array_get_idx(list, i);
 
         table_cell(t, "%s", out_text(o, "name"));
-        table_cell(t, "%s", out_is_null(o, "mail") ? out_text(o, "program") : out_text(o, "mail"));
+        table_cell(t, "%s",
+                   out_is_null(o, "webhook") ? out_text(o, out_is_null(o, "mail") ? "program" : "mail")
+                                             : "(webhook)");
         table_cell(t, "%s", out_join(out_get(o, "kinds")));
         table_cell(t, "%s%s%s", out_text(o, "state"), out_is_null(o, "error") ? "" : ": ",
                    out_is_null(o, "error") ? "" : out_text(o, "error"));
@@ -42,6 +44,7 @@ static int run_alert_list(struct cli *c)
 static int run_alert_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("alert", c->arg[0], NULL), *pairs = NULL;
+    const char *url = cli_value(c, "webhook");
     char text[160];
     int rc = parameters_read(c, &pairs);
 
@@ -49,6 +52,9 @@ static int run_alert_add(struct cli *c)
         return rc;
     }
     query_fields(c, &alert_type, args);
+    if (url != NULL && strcmp(url, "-") == 0 && parameters_read_value(c, "webhook", "-", args) != 0) {
+        return RC_BAD_INPUT;
+    }
     put_json(args, "set", STEAL(pairs));
     put_bool(args, "replace", cli_flag(c, "replace"));
     (void)snprintf(text, sizeof text, "added; to test it: clusterctl alert test %.64s", c->arg[0]);

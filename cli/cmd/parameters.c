@@ -31,10 +31,7 @@ static char *prompt_for_secret(struct cli *c, const char *key, size_t *len)
     return text;
 }
 
-/* Reads a value from a file that must contain exactly one line. Errors never quote the value, which might
- * be a secret. */
-static int read_parameter_from_file(struct cli *c, const char *key, const char *path,
-                                    struct json_object *pairs)
+int parameters_read_value(struct cli *c, const char *key, const char *path, struct json_object *pairs)
 {
     size_t len = 0, skip, line;
     char *text = strcmp(path, "-") == 0 && isatty(STDIN_FILENO) && get_json(c->files, path) == NULL
@@ -80,7 +77,7 @@ static int read_parameters_from_files(struct cli *c, struct json_object *files, 
     {
         const char *key = json_object_iter_peek_name(&it);
         int rc =
-            read_parameter_from_file(c, key, json_object_get_string(json_object_iter_peek_value(&it)), pairs);
+            parameters_read_value(c, key, json_object_get_string(json_object_iter_peek_value(&it)), pairs);
 
         if (rc != 0) {
             return rc;

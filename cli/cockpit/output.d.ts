@@ -10,6 +10,8 @@ interface Alert {
     mail: string | null;
     program: string | null;
     recipient: string | null;
+    /** Asterisks for a webhook, whose URL is a secret. */
+    webhook: string | null;
     kinds: string[];
     parameters: Record<string, string>;
     state: "ready" | "waiting" | "failing";

@@ -350,7 +350,8 @@ static void alert_add(struct changes *d, const char *name, struct json_object *a
 
     put_bool(args, "replace", replace);
     say(add_or_replace(d, replace, "alert", name, "alert add", args), "%s for %s",
-        out_is_null(al, "mail") ? out_text(al, "program") : out_text(al, "mail"), out_text(args, "kinds"));
+        out_is_null(al, "webhook") ? out_text(al, out_is_null(al, "mail") ? "program" : "mail") : "a webhook",
+        out_text(args, "kinds"));
 }
 
 /* New alerts come before the old ones go, so that no event is missed, unless they need their places. */

@@ -236,11 +236,17 @@ static void report_unknown_attribute_or_element(struct shape *s, const xmlNode *
 
 /* ---- explaining errors ---- */
 
+static bool is_secret_attribute(const xmlNode *element, const xmlAttr *a)
+{
+    return xmlStrEqual(a->name, X("webhook")) || xmlStrEqual(a->name, X("recipient")) ||
+           (xmlStrEqual(element->name, X("parameter")) && xmlStrEqual(a->name, X("value")));
+}
+
 static void report_attribute_violations(struct shape *s, const xmlAttr *a)
 {
     AUTO_JSON struct json_object *allowed = json_object_new_array();
     const char *value = text_of(a->children);
-    bool good = false, secret = has_name(s->element, "parameter") && xmlStrEqual(a->name, X("value"));
+    bool good = false, secret = is_secret_attribute(s->element, a);
 
     if (a->ns != NULL || find_allowed_attribute_or_element(s, "attribute", a->name) == NULL) {
         report_unknown_attribute_or_element(s, s->element, "attribute", a->name);

@@ -75,7 +75,8 @@ sbin_PROGRAMS += clusterd/clusterd
 clusterd_clusterd_SOURCES = clusterd/main.c clusterd/command_line.c clusterd/command_line.h \
 	clusterd/dump.c clusterd/dump.h \
 	clusterd/observer.c clusterd/observer.h clusterd/replay.c clusterd/replay.h
-clusterd_clusterd_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths) -DCLUSTERD_CONSOLE_PROGRAM='"$(pkglibexecdir)/console"'
+clusterd_clusterd_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths) -DCLUSTERD_CONSOLE_PROGRAM='"$(pkglibexecdir)/console"' \
+	-DCLUSTERD_WEBHOOK_PROGRAM='"$(pkglibexecdir)/webhook"'
 clusterd_clusterd_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(SYSTEMD_CFLAGS)
 clusterd_clusterd_LDADD = libservice.a libcommands.a libdomain.a libadapters.a libjson.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) \
 	$(GLIB_LIBS) $(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(CMAP_LIBS) $(VOTEQUORUM_LIBS) $(COROSYNC_LIBS) $(SQLITE_LIBS) \

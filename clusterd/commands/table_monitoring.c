@@ -12,10 +12,14 @@ const struct command alert_commands[] = {
                 "asterisks. `clusterctl config export` shows all values.",
      .arg = {{.key = "secrets"}}},
     {.name = "alert add",
-     .summary = "add an alert that reports events by email or through a program",
+     .summary = "add an alert that reports events by email, to a webhook or through a program",
      .details = "Each event is delivered by one node, not by every node. If the delivery fails, the cluster "
                 "retries it from different nodes for up to two hours.\n\n"
                 "clusterctl alert add oncall --mail admin@example.org\n\n"
+                "A webhook receives each event as JSON in an HTTP POST. Chat services such as Slack and "
+                "Mattermost show its member `text`. The URL is a secret; with `--webhook -` it stays out of "
+                "the process list and the shell's history:\n\n"
+                "clusterctl alert add chat --webhook -\n\n"
                 "A program must exist at the same path on every node. It receives the event as a JSON object "
                 "on standard input, and in environment variables. KEY=VALUE adds an environment variable. "
                 "Pacemaker's alert agents work unchanged:\n\n"

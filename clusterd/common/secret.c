@@ -23,7 +23,8 @@ static const char *const allowed[] = {
         " use_sudo username verbose verbose_level vmtype zone ",
     [SECRET_ALERT] =
         " email_client email_sender sendmail trap_add_hires_timestamp_oid trap_binary trap_fencing_tasks"
-        " trap_monitor_success trap_node_states trap_resource_tasks trap_snmp_persistent_dir trap_version ",
+        " trap_monitor_success trap_node_states trap_resource_tasks trap_snmp_persistent_dir trap_version"
+        " SSL_CERT_FILE ",
     [SECRET_VOLUME] =
         " activation_mode device discovery_type fast_stop force_unmount fstype lvname partial_activation"
         " portal run_fsck tag target try_recovery udev vg_access_mode vgname volgrpname ",

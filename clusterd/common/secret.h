@@ -12,6 +12,9 @@
 #include "common/buf.h"
 
 #define SECRET_MASK "********"
+/* The parameter of an alert that holds its webhook's URL, which is thus masked like any other parameter. No
+ * variable of an alert's program can have this name. */
+#define WEBHOOK_URL_PARAM "webhook-url"
 
 /* The kind of object that a parameter belongs to. Each kind has its own list of harmless parameter names. */
 enum secret_owner { SECRET_FENCE, SECRET_ALERT, SECRET_VOLUME };

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/secret.h"
+
 static int handle_alert_list(struct call *c, struct json_object **result)
 {
     struct json_object *list = json_object_new_array();
@@ -44,6 +46,9 @@ static int handle_alert_add(struct call *c, struct json_object **result)
     }
     rc = rc != 0 ? rc : fill_word(c, "mail");
     rc = rc != 0 ? rc : fill_word(c, "recipient");
+    if (rc == 0 && arg_text(c, "webhook") != NULL) {
+        rc = event_put(&c->event, "param." WEBHOOK_URL_PARAM, arg_text(c, "webhook"));
+    }
     rc = rc != 0 ? rc : add_alert_kinds_to_event(c);
     return rc != 0 ? rc : fill_pairs(c, "set", "param.");
 }

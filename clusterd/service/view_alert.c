@@ -23,7 +23,8 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
 {
     struct json_object *o = json_object_new_object(), *kinds = json_object_new_array();
     struct json_object *params = json_object_new_object();
-    bool mail = al->program[0] == '\0';
+    const char *url = alert_webhook_url(al);
+    bool mail = alert_sends_mail(al);
     unsigned waiting = count_undelivered_notices(v->s, al);
 
     for (const char *k = alert_next_subscribed_kind(al, ""); k != NULL;
@@ -33,11 +34,15 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
     for (unsigned i = 0; i < al->params; i++) {
         const char *key = al->param[i].key, *value = al->param[i].value;
 
-        view_put(params, key,
-                 json_object_new_string(secrets ? value : secret_value_or_mask(SECRET_ALERT, key, value)));
+        if (value != url) {
+            view_put(
+                params, key,
+                json_object_new_string(secrets ? value : secret_value_or_mask(SECRET_ALERT, key, value)));
+        }
     }
     view_put_fields(v, o, &alert_type, al);
     view_put_text(o, "mail", mail ? al->recipient : NULL);
+    view_put_text(o, "webhook", url == NULL || secrets ? url : SECRET_MASK);
     /* If the alert runs a program, its recipient can be a secret, such as the URL of a webhook, so mask it
      * for read-only clients. */
     view_put_text(o, "recipient",

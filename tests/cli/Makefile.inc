@@ -12,6 +12,8 @@ tests_cli_check_xml_LDADD = $(XML_LIBS)
 
 TESTS += tests/cli/scenarios.py tests/cli/inspect tests/cli/issue tests/cli/looker tests/cli/mail tests/cli/man tests/cli/network
 EXTRA_DIST += tests/cli/inspect tests/cli/issue tests/cli/looker tests/cli/looker.txt tests/cli/roles.txt tests/cli/mail tests/cli/man tests/cli/network tests/cli/scenarios.py tests/cli/scenarios tests/cli/domains tests/cli/mkdomain tests/cli/merge
+TESTS += tests/cli/webhook
+EXTRA_DIST += tests/cli/webhook
 TESTS += tests/cli/quoted
 EXTRA_DIST += tests/cli/quoted tests/cli/command_help.py
 

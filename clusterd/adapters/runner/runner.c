@@ -289,7 +289,10 @@ static void build_host(struct run *run, const struct run_spec *spec)
 
 static void build_alert(struct run *run, const struct run_spec *spec)
 {
-    run->spec.path = g_strdup(spec->program[0] != '\0' ? spec->program : run->r->c.mail_program);
+    const char *built_in =
+        strcmp(spec->agent, "webhook") == 0 ? run->r->c.webhook_program : run->r->c.mail_program;
+
+    run->spec.path = g_strdup(spec->program[0] != '\0' ? spec->program : built_in);
     run->spec.input = alert_input_format_json(spec);
     alert_input_append_env_vars(spec, run->spec.env);
 }

@@ -34,6 +34,7 @@ struct runner_config {
     const char *agent_dir, *fence_dir, *run_dir; /* borrowed; run_dir exists */
     const char *host_program;                    /* borrowed; agents/host/host.h */
     const char *mail_program;                    /* borrowed; agents/mail.c */
+    const char *webhook_program;                 /* borrowed; agents/webhook.c */
     const char *keeper_program;                  /* borrowed; agents/fence_keeper.c */
     uint64_t session;                            /* of this daemon */
     /* shell_run_done, shell_run_line: called from the GLib default context only */

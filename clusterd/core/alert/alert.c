@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/secret.h"
+
 static const struct {
     uint32_t bit;
     const char *word;
@@ -68,9 +70,24 @@ const struct notice *alert_next_notice(const struct state *s, const struct alert
     return NULL;
 }
 
+const char *alert_webhook_url(const struct alert *al)
+{
+    for (unsigned i = 0; i < al->params; i++) {
+        if (strcmp(al->param[i].key, WEBHOOK_URL_PARAM) == 0) {
+            return al->param[i].value;
+        }
+    }
+    return NULL;
+}
+
+bool alert_sends_mail(const struct alert *al)
+{
+    return al->program[0] == '\0' && alert_webhook_url(al) == NULL;
+}
+
 bool alert_combines_notices(const struct state *s, const struct alert *al)
 {
-    return !LEGACY_BELOW(s, 10) && s->opt.mail_interval_ms != 0 && al->program[0] == '\0';
+    return !LEGACY_BELOW(s, 10) && s->opt.mail_interval_ms != 0 && alert_sends_mail(al);
 }
 
 const struct notice *alert_last_notice_of_job(const struct state *s, const struct alert *al)

@@ -1,5 +1,5 @@
 /*
- * alert.h - alerts, which notify people of cluster events by mail or through a program (struct alert).
+ * alert.h - alerts, which notify people of cluster events by mail, webhook or program (struct alert).
  * notice.c turns an applied journal entry into a notice if some alert subscribes to it. The notice stays
  * queued until every such alert has sent it, or until the queue overflows. Each alert sends its notices in
  * order, with one JOB_ALERT job at a time. The queue is part of the cluster state, so a new coordinator
@@ -23,6 +23,7 @@
 #define NOTICES_MAX_OLD 100 /* LEGACY: below level 10 */
 /* From this level, the class `quorum` includes the return of quorum. */
 #define QUORUM_ALERT_LEVEL 11
+#define WEBHOOK_LEVEL      11
 /* The maximum number of attempts to send one notice; with the delays between them, they take two hours.
  * Once that many have failed, each further notice gets only one attempt, until a delivery succeeds. */
 #define ALERT_TRIES    20
@@ -58,6 +59,9 @@ const char *alert_next_subscribed_kind(const struct alert *al, const char *previ
 const char *notice_class_name(const struct notice *n);
 /* Returns the next notice that the alert must send, or NULL. */
 const struct notice *alert_next_notice(const struct state *s, const struct alert *al);
+/* Returns NULL unless the alert is a webhook, which has neither a program nor a recipient. */
+const char *alert_webhook_url(const struct alert *al);
+bool alert_sends_mail(const struct alert *al);
 bool alert_combines_notices(const struct state *s, const struct alert *al);
 /* Returns the last notice that the alert's next job sends, or NULL. */
 const struct notice *alert_last_notice_of_job(const struct state *s, const struct alert *al);

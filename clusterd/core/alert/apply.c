@@ -7,6 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/secret.h"
+
+#define WEBHOOK_KEY "param." WEBHOOK_URL_PARAM
+
 /* ---- notices ---- */
 
 void notices_tidy(struct state *s)
@@ -121,16 +125,47 @@ static bool is_mail_address(const char *text)
     return text[0] != '\0' && text[0] != '-' && text[0] != '@' && strlen(text) < PATH_SIZE;
 }
 
-static int read_alert_program_or_mail(struct apply *a, struct alert *al)
+/* libcurl checks the rest of the syntax when it posts. */
+static bool is_http_url(const char *text)
 {
-    const char *program = event_get(a->e, "program"), *mail = event_get(a->e, "mail");
-    const char *recipient = event_get(a->e, "recipient");
+    const size_t scheme = strncmp(text, "https://", 8) == 0 ? 8 : strncmp(text, "http://", 7) == 0 ? 7 : 0;
 
-    if ((program == NULL) == (mail == NULL) || (mail != NULL && recipient != NULL)) {
+    for (const char *c = text; *c != '\0'; c++) {
+        if ((unsigned char)*c <= ' ' || *c == 127) {
+            return false;
+        }
+    }
+    return scheme > 0 && strcspn(text + scheme, "/?#") > 0;
+}
+
+static int check_webhook(struct apply *a, const char *url)
+{
+    if (a->s->level < WEBHOOK_LEVEL) {
+        a->out->rc = refuse_level(&a->out->err, "--webhook", WEBHOOK_LEVEL, a->s->level);
+        return a->out->rc;
+    }
+    if (!is_http_url(url)) {
         return reject(
             a, RC_USAGE,
-            "alert '%s' needs exactly one of --program and --mail; --recipient works only with --program",
+            "the webhook's URL must begin with https:// or http:// and a host, and contain no spaces");
+    }
+    return 0;
+}
+
+static int read_alert_target(struct apply *a, struct alert *al)
+{
+    const char *program = event_get(a->e, "program"), *mail = event_get(a->e, "mail");
+    const char *recipient = event_get(a->e, "recipient"), *url = event_get(a->e, WEBHOOK_KEY);
+
+    if ((program != NULL) + (mail != NULL) + (url != NULL) != 1 || (program == NULL && recipient != NULL)) {
+        return reject(
+            a, RC_USAGE,
+            "alert '%s' needs exactly one of --mail, --webhook and --program; --recipient works only "
+            "with --program",
             al->name);
+    }
+    if (url != NULL && check_webhook(a, url) != 0) {
+        return a->out->rc;
     }
     if (program != NULL && (program[0] != '/' || strlen(program) >= PATH_SIZE)) {
         return reject(a, RC_USAGE, "the program path '%.200s' is not absolute or is too long", program);
@@ -149,6 +184,7 @@ static int read_alert_program_or_mail(struct apply *a, struct alert *al)
 static int read_kinds_and_params(struct apply *a, struct alert *al)
 {
     const struct event *e = a->e;
+    const char *url = event_get(e, WEBHOOK_KEY); /* read_alert_target() has checked this pair */
 
     al->param = calloc(e->kvs ? e->kvs : 1, sizeof *al->param);
     if (al->param == NULL) {
@@ -164,7 +200,7 @@ static int read_kinds_and_params(struct apply *a, struct alert *al)
         if (key == NULL) {
             continue;
         }
-        if (!is_allowed_env_name(key)) {
+        if (e->kv[i].value != url && !is_allowed_env_name(key)) {
             return reject(a, RC_USAGE, "'%.63s' is invalid or reserved as an environment variable name", key);
         }
         *to = (struct kv){strdup(key), strdup(e->kv[i].value)};
@@ -201,7 +237,7 @@ int cmd_alert_add(struct apply *a)
     text_copy(al->name, sizeof al->name, a->e->subject);
     al->told = old != NULL ? old->told : a->index;
     al->missed = old != NULL ? old->missed : 0;
-    if (read_alert_program_or_mail(a, al) == 0 && read_kinds_and_params(a, al) == 0 &&
+    if (read_alert_target(a, al) == 0 && read_kinds_and_params(a, al) == 0 &&
         state_add_alert(a->s, al) != 0) {
         (void)reject(a, RC_NO_MEMORY, "out of memory");
     }

@@ -252,6 +252,9 @@ static const struct field alert_fields[] = {
     {.use = IN_CONFIG, /* --mail is stored in `recipient`, with an empty `program` */
      .arg = {.option = "mail", .value = "ADDRESS", .type = ARG_TEXT, .key = "mail",
              .help = "send mail to this address, using the host's sendmail"}},
+    {.use = IN_CONFIG, /* --webhook is stored as the parameter WEBHOOK_URL_PARAM */
+     .arg = {.option = "webhook", .value = "URL", .type = ARG_TEXT, .key = "webhook",
+             .help = "post each event as JSON to this URL ('-': read the URL from standard input)"}},
     {MEMBER(alert, program), .use = SETTING,
      .arg = {.option = "program", .value = "FILE", .type = ARG_PATH, .key = "program",
              .help = "run this program for each notification"}},

@@ -173,8 +173,10 @@ static unsigned put_combined_notices(const struct state *s, const struct alert *
 static int run_with_params(struct runs *rs, struct run *r, const struct alert *al, const struct notice *n,
                            struct params *param)
 {
-    struct run_spec spec = {
-        .agent = "alert", .action = "alert", .program = al->program, .timeout_ms = r->job.timeout_ms};
+    struct run_spec spec = {.agent = alert_webhook_url(al) != NULL ? "webhook" : "alert",
+                            .action = "alert",
+                            .program = al->program,
+                            .timeout_ms = r->job.timeout_ms};
 
     for (unsigned i = 0; i < al->params; i++) {
         params_put(param, al->param[i].key, "%s", al->param[i].value);
