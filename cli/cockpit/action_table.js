@@ -235,7 +235,7 @@ export const ACTIONS = {
         {command: "replica delete", label: "Delete", title: "Delete the replica of", danger: true},
     ],
     alerts: [{command: "alert add", label: "Add alert", button: "Add", primary: true,
-        common: ["--mail", "--program", "--kind"]}],
+        common: ["--mail", "--webhook", "--program", "--kind"]}],
     alert: [
         {command: "alert test", label: "Test"},
         {command: "alert remove", label: "Remove", danger: true},

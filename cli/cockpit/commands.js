@@ -3,6 +3,8 @@ import {call} from "./clusterctl.js";
 
 const MASK = "********";
 const SECRET_OPTIONS = ["--key", "--recipient"];
+/** An option whose secret value stays off the command line: given "-", the command prompts for it. */
+export const PROMPTED_OPTION = "--webhook";
 const PAIR_TYPES = ["pairs", "texts"];
 /** Words that a label spells differently from the command line. */
 const SPELLINGS = new Map(Object.entries({
@@ -127,7 +129,9 @@ export function wordsOf(command, values, conceal = false) {
     for (const field of command.fields.filter((f) => values[f.id]?.length)) {
         const given = values[field.id].map((value) => (conceal ? concealed(command, field, value) : value));
 
-        if (field.option !== null) {
+        if (field.id === PROMPTED_OPTION) {
+            options.push(field.id, "-");
+        } else if (field.option !== null) {
             options.push(...optionWords(field, given.join(",")));
         } else if (isSetting(field)) {
             pairs.push(field.id + given.join(","));

@@ -1,5 +1,5 @@
 /* controls.js - the inputs of forms. */
-import {isList, isPairs, splitWords} from "./commands.js";
+import {PROMPTED_OPTION, isList, isPairs, splitWords} from "./commands.js";
 import {button} from "./dialog.js";
 import {element} from "./dom.js";
 import {completerFor} from "./pickers.js";
@@ -38,6 +38,7 @@ export function textInput(identity, field, initial) {
     const complete = completerFor(field), list = element("datalist", {id: `${identity.id}-list`});
     const input = element("input", {
         ...identity, value: initial, list: complete && list.id, autocomplete: "off", spellcheck: "false",
+        type: field.id === PROMPTED_OPTION && "password",
         placeholder: field.default || field.example ||
             (isPairs(field) ? "KEY=VALUE …" : field.value?.includes("=") && field.value),
     });

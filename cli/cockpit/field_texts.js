@@ -145,7 +145,8 @@ export const FIELD_TEXTS = {
     "replica set": {"--every": INTERVAL, "--points": POINTS, "--limit": ["Bandwidth limit", "Such as 10M, or 'none'."]},
     "alert add": {
         "--mail": ["Mail address", "Needs sendmail on the hosts."],
-        "--program": ["Program", "Instead of mail. It runs for each notification."],
+        "--webhook": ["Webhook URL", "Instead of mail. The URL is a secret, and is not shown again."],
+        "--program": ["Program", "Instead of mail or a webhook. It runs for each notification."],
         "--kind": ["Events"],
     },
     "update": {

@@ -1,5 +1,5 @@
 /* perform.js - the dialog for an action: its form, the equivalent command, and the preview. */
-import {capitalized, commandLine, commands, namedVms, wordsOf} from "./commands.js";
+import {PROMPTED_OPTION, capitalized, commandLine, commands, namedVms, wordsOf} from "./commands.js";
 import {button, dialog} from "./dialog.js";
 import {element} from "./dom.js";
 import {buildForm} from "./form.js";
@@ -182,7 +182,7 @@ async function showCommand(box, action, subject) {
         preview.clear();
         if (action.follows) {
             runOperations(box, line, runs, returnToForm);
-        } else if (await runTask(box, line, runs[0], returnToForm)) {
+        } else if (await runTask(box, line, runs[0], returnToForm, values[PROMPTED_OPTION]?.[0])) {
             leaveOldPage(command, values);
         }
     }

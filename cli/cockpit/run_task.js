@@ -61,13 +61,16 @@ function banner(box) {
  * @param {HTMLElement} line the equivalent command
  * @param {string[]} words
  * @param {(errors: Trouble[]) => void} refused called if the command failed without any other output
+ * @param {string} [secret] the answer to the command's first prompt
  * @returns {Promise<boolean>} whether the command has succeeded
  */
-export async function runTask(box, line, words, refused) {
+export async function runTask(box, line, words, refused, secret) {
     const output = element("pre", {class: "output", role: "log", hidden: true}), question = element("div");
     const status = element("p", {role: "status"}), away = banner(box);
     /** @type {string|null} */
     let asked = null;
+    /** @type {string|null} the prompt that `secret` has answered, which the user need not see */
+    let answered = null;
     let abandoned = false;
 
     /** @param {string} state @param {HTMLElement[]} buttons */
@@ -87,7 +90,8 @@ export async function runTask(box, line, words, refused) {
 
     /** @param {string[]} lines */
     function print(lines) {
-        output.textContent = lines.filter((text) => !text.includes(" Continue? [y/N] ")).join("\n").trim();
+        output.textContent = lines.filter((text) => !text.includes(" Continue? [y/N] ") && text.trim() !== answered)
+            .join("\n").trim();
         output.hidden = output.textContent === "";
         output.scrollTop = output.scrollHeight;
     }
@@ -108,7 +112,10 @@ export async function runTask(box, line, words, refused) {
         if (asked === (asked = prompt) || abandoned) {
             return;
         }
-        if (prompt) {
+        if (prompt && secret !== undefined && answered === null) {
+            answered = prompt;
+            reply(secret);
+        } else if (prompt) {
             box.closed = abandon;
             setState("Waiting for your answer.", ...ask(question, prompt, reply, box.close));
         } else if (question.hasChildNodes()) {

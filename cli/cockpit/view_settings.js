@@ -86,7 +86,7 @@ export const alerts = tab("alerts", "Alerts", () => [listing(/** @type {Listing<
     columns: {
         Name: (alert) => alert.name,
         State: (alert) => [state(alert.state), remark(alert.error)],
-        Target: (alert) => element("span", {class: "path"}, alert.mail || alert.program),
+        Target: (alert) => element("span", {class: "path"}, alert.mail || alert.program || "(webhook)"),
         Events: (alert) => alert.kinds.join(", "),
     },
     buttons: (alert) => offer("alert", named(alert.name)),

@@ -169,6 +169,22 @@ def test_secrets_are_not_shown(page):
     assert all(secret in stored for secret in ("/hunter1", "hunter2 x", "hunter3")), stored
 
 
+def test_a_webhooks_url_is_neither_shown_nor_an_argument(page):
+    cluster = show(page, "/alerts")
+    page.click("Add alert")
+    page.fill("1", "chat")
+    page.fill("--webhook", "hunter1")
+    assert page.field("--webhook").get_attribute("type") == "password"
+    page.click_submit()
+    page.see("must begin with https://", "dialog")
+    page.fill("--webhook", "https://hooks.invalid/hunter2")
+    page.click_submit()
+    page.see("Done.", "dialog")
+    page.see("(webhook)")
+    assert "hunter" not in page.text("body") and set(page.asked("alert", "add")) == {"alert add chat --webhook -"}
+    assert 'webhook="https://hooks.invalid/hunter2"' in cluster.sh("clusterctl config export")
+
+
 def test_edit_starts_from_the_pending_values_and_sends_only_changes(page):
     cluster = page.new_cluster(THREE)
     cluster.order("left memory 512 -> 1024 MiB")
