@@ -27,6 +27,8 @@
 #define THREADS  16
 #define SPARE_MS 300
 #define POLL_MS  100
+/* A booting guest may drop packets. Waiting for it would delay the results of the other guests. */
+#define BOOT_CONNECT_MS 400
 
 /* SILENT: nothing came back through a router, so either the guest or the path to it has failed.
  * STOPPING: the check has failed, and the guest seems to be shutting down. */
@@ -156,6 +158,7 @@ static struct result probe_address(const struct app_check *check, const char *ad
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
     long until = monotonic_ms() + APP_CHECK_MS;
+    long connect_until = ocf_bool("booting") ? monotonic_ms() + BOOT_CONNECT_MS : until;
     char port[8], where[SUBNET_ADDRESS + 16];
     struct addrinfo *to = NULL;
     AUTO_CLOSE int fd = -1;
@@ -173,7 +176,7 @@ static struct result probe_address(const struct app_check *check, const char *ad
         error != ECONNREFUSED) { /* a local error, not the guest's fault */
         return make_result(UNKNOWN, "this host cannot connect to %s: %s", where, strerror(error));
     }
-    error = error == EINPROGRESS ? await_socket(fd, POLLOUT, until) : error;
+    error = error == EINPROGRESS ? await_socket(fd, POLLOUT, connect_until) : error;
     if (error != 0 && error != ECONNREFUSED && is_routed(address)) {
         return make_result(SILENT, "no answer from %s, which is behind a router: %s", where, strerror(error));
     }

@@ -18,6 +18,7 @@
 #include "request/tags.h"
 #include "replica/replica_storage.h"
 #include "vm/references.h"
+#include "vm/stop_order.h"
 #include "vm/storage.h"
 #include "replica/to_site.h"
 #include "request/wait.h"
@@ -125,6 +126,18 @@ static void print_guest_and_usage(struct json_object *vm)
     }
 }
 
+static void print_readiness(struct json_object *vm)
+{
+    if (out_is_null(vm, "ready")) { /* the daemon of release 1.2 does not report it */
+        return;
+    }
+    printf("  ready        %s", out_bool(vm, "ready") ? "yes" : "no");
+    if (!out_is_null(vm, "ready_after_ms")) {
+        printf(" (the last measured start took %.1f s)", (double)out_int(vm, "ready_after_ms") / 1000);
+    }
+    printf("\n");
+}
+
 static void print_vm(struct json_object *vm)
 {
     printf("VM %s\n", out_text(vm, "name"));
@@ -151,6 +164,7 @@ static void print_vm(struct json_object *vm)
                out_is_null(check, "state") ? "no result" : out_text(check, "state"),
                out_is_null(check, "answer") ? "" : ": ", get_text(check, "answer"));
     }
+    print_readiness(vm);
     printf("  node         %s (owner %s%s%s)\n", out_text(vm, "node"), out_text(vm, "owner"),
            out_is_null(vm, "home") ? "" : ", drained from ",
            out_is_null(vm, "home") ? "" : out_text(vm, "home"));
@@ -511,6 +525,7 @@ static int stop_all(struct cli *c, bool force, bool save)
     add_names(first, out_get(list, "vms"), to_stop_first);
     add_names(then, out_get(list, "vms"), to_stop_then);
     add_names(all, out_get(list, "vms"), to_stop);
+    then = force ? then : stop_order_sort(c, then);
     if (rc == 0 && out_length(all) == 0) {
         cli_note(c, "no VMs match; nothing to do");
     }
@@ -542,7 +557,7 @@ static int run_stop(struct cli *c)
     if (rc != 0 || selects_from_list(c)) {
         return rc != 0 ? rc : stop_all(c, force, save);
     }
-    names = plan_names(c);
+    names = force ? plan_names(c) : stop_order_sort(c, plan_names(c));
     rc = force ? confirm_force(c, names) : 0;
     if (rc != 0) {
         json_object_put(names);
@@ -601,9 +616,9 @@ static int move_vms(struct cli *c)
 {
     const char *mode = cli_flag(c, "live") ? "live" : cli_flag(c, "quick") ? "quick" : NULL;
     const char *method = cli_flag(c, "dry-run") ? NULL : cli_value(c, "method"); /* a plan has none */
-    struct json_object *options = client_args(
-        "to", cli_value(c, "to"), "mode", mode, "method", method, "storage",
-        cli_value(c, "storage"), "to_host", cli_value(c, "to-host"), "pool", cli_value(c, "pool"), NULL);
+    struct json_object *options = client_args("to", cli_value(c, "to"), "mode", mode, "method", method,
+                                              "storage", cli_value(c, "storage"), "to_host",
+                                              cli_value(c, "to-host"), "pool", cli_value(c, "pool"), NULL);
     bool disks = cli_flag(c, "storage") || cli_flag(c, "disk");
     int rc = migrate_options(c, options);
 

@@ -700,6 +700,8 @@ interface ListedVm {
     last_known_state?: VmState | null;
     unknown_reason?: "no-quorum" | "node-lost" | "not-reported" | "storage" | "frozen";
     name: string;
+    /** Its check has passed since it booted. Without a check: it runs, and any guest agent answers. */
+    ready: boolean;
     node: string | null;
     owner: string | null;
     wanted: WantedState;
@@ -1854,6 +1856,8 @@ interface Vm {
     last_known_state?: VmState | null;
     unknown_reason?: "no-quorum" | "node-lost" | "not-reported" | "storage" | "frozen";
     name: string;
+    /** Its check has passed since it booted. Without a check: it runs, and any guest agent answers. */
+    ready: boolean;
     node: string | null;
     owner: string | null;
     wanted: WantedState;
@@ -1918,6 +1922,8 @@ interface VmDetails {
     last_known_state?: VmState | null;
     unknown_reason?: "no-quorum" | "node-lost" | "not-reported" | "storage" | "frozen";
     name: string;
+    /** Its check has passed since it booted. Without a check: it runs, and any guest agent answers. */
+    ready: boolean;
     node: string | null;
     owner: string | null;
     wanted: WantedState;
@@ -1960,6 +1966,8 @@ interface VmDetails {
     settings: Record<string, string | null>;
     /** Of a template. */
     linked_clones?: string[];
+    /** From the last measured start until it was ready. */
+    ready_after_ms: number | null;
     home: string | null;
     claims: Claim[];
     saved_state: string | null;

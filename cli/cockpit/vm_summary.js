@@ -5,7 +5,7 @@ import {consoleView} from "./console.js";
 import {element, redraw} from "./dom.js";
 import {card, combined} from "./listing.js";
 import {watchLoad} from "./load.js";
-import {when} from "./moments.js";
+import {seconds, when} from "./moments.js";
 import {counted, facts, link, memory, meter, remark, size, stateOf, tags, whyUnknown} from "./parts.js";
 import {keepCurrent} from "./refresh.js";
 import {may} from "./rights.js";
@@ -24,6 +24,8 @@ function overview(vm, more) {
     return facts([
         ["State", element("span", {}, stateOf(vm), vm.suspended && " (suspended by an operator)",
             remark(whyUnknown(vm)))],
+        ["Ready", vm.state === "running" && element("span", {}, vm.ready ? "yes" : "no",
+            remark(more?.ready_after_ms ? `the last measured start took ${seconds(more.ready_after_ms)}` : ""))],
         ["Desired state", vm.wanted !== vm.state && vm.wanted],
         [isKnown ? "Node" : "Last known node", vm.node && link("node", vm.node)],
         ["Owner", vm.owner !== vm.node && vm.owner && link("node", vm.owner)],

@@ -51,6 +51,17 @@ export const unfiltered = () => ({text: "", state: "", column: "name", down: fal
 
 const order = new Intl.Collator("en", {numeric: true});
 
+/** @param {Vm} vm */
+function guestRemark(vm) {
+    if (vm.guest === "hangs") {
+        return "guest not responding";
+    }
+    if (vm.state === "running" && !vm.ready) {
+        return "not ready";
+    }
+    return vm.restart_needed ? "restart needed" : "";
+}
+
 /**
  * Returns the note below a VM's state: its last known state, its operation in progress, or else its problem.
  * @param {Vm} vm
@@ -64,7 +75,7 @@ function note(vm) {
     }
     return op ? `${op.kind}${op.to && op.to !== vm.node ? ` to ${op.to}` : ""}${
         op.progress === null ? "" : ` ${Math.round(op.progress * 100)} %`}`
-        : vm.error || (vm.guest === "hangs" ? "guest not responding" : vm.restart_needed ? "restart needed" : "");
+        : vm.error || guestRemark(vm);
 }
 
 /**

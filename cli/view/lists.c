@@ -191,6 +191,10 @@ static const char *remark_on_vm(struct json_object *vm)
     if (strcmp(out_text(vm, "guest"), "hangs") == 0) {
         return "guest not responding";
     }
+    if (strcmp(out_text(vm, "state"), "running") == 0 && !out_is_null(vm, "ready") &&
+        !out_bool(vm, "ready")) {
+        return "not ready";
+    }
     if (!out_is_null(vm, "restart_needed")) {
         return "restart needed";
     }

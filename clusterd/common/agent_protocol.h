@@ -275,6 +275,8 @@
       "guest nor compresses all its memory.")                                                                 \
     X(checks, OCF_STRING, "", false, false, "application checks to run",                                      \
       "One line for each VM: its UUID, a space, and its check, such as tcp:5432.")                            \
+    X(booting, OCF_BOOLEAN, "0", false, false, "the checked VMs are booting",                                 \
+      "If set, the checks action waits only briefly for a connection, because it is repeated soon.")          \
     X(domain, OCF_STRING, NULL, false, false, "name or UUID of a libvirt domain",                             \
       "Name or UUID of the domain whose XML the dump action prints.")                                         \
     X(change, OCF_STRING, "", false, false, "the change to make to the VM's disks",                           \

@@ -67,6 +67,7 @@ libcore_a_SOURCES = \
 	clusterd/core/fence/storage_clients.c \
 	clusterd/core/fence/verify.c clusterd/core/fence/verify.h \
 	clusterd/core/guest/app_check.c \
+	clusterd/core/guest/boot.c clusterd/core/guest/boot.h \
 	clusterd/core/guest/crash.c clusterd/core/guest/crash.h clusterd/common/guest_failure.h \
 	clusterd/core/guest/apply.c \
 	clusterd/core/guest/guest.h \
@@ -142,6 +143,7 @@ libcore_a_SOURCES = \
 	clusterd/core/op/slots.c \
 	clusterd/core/op/start.c \
 	clusterd/core/op/stop.c \
+	clusterd/core/op/stop_order.c clusterd/core/op/stop_order.h \
 	clusterd/core/op/stop_wait.c clusterd/core/op/stop_wait.h \
 	clusterd/core/op/storage.c \
 	clusterd/core/op/storage_firmware.c clusterd/core/op/storage_firmware.h \

@@ -1,5 +1,6 @@
 /* claim.c - updates a VM's claims, the nodes where the VM might exist, from committed evidence (C1). */
 #include "core/fence/disk_fence.h"
+#include "core/guest/boot.h"
 #include "core/storage_move/copy.h"
 #include "core/op/op.h"
 #include "core/vm/condition.h"
@@ -23,6 +24,7 @@ static void claim_drop(struct vm *vm, uint32_t node)
             }
             if (vm->claims == 0) {
                 guest_forget(vm);
+                boot_record_exit(vm);
                 copy_gone(vm);
             }
             return;
@@ -153,6 +155,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         c->ran = true;
         c->halted = false;
         c->stale_resumes = c->failed_resumes = 0;
+        boot_record_progress(a, vm);
     }
     if (obs == OBS_RUNNING || obs == OBS_PAUSED) {
         memset(vm->reverting, 0,

@@ -8,6 +8,7 @@
 #include "core/guest/guest.h"
 #include "core/node/hung_libvirt.h"
 #include "core/node/losses.h"
+#include "core/op/stop_order.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
@@ -155,7 +156,8 @@ static void vm_deadlines(const struct state *s, void (*cb)(void *ctx, const stru
         turn_list_deadlines(vm, cb, ctx);
         loss_list_lun_deadline(s, vm, cb, ctx);
         room_list_deadlines(vm, cb, ctx);
-        if (vm->op != 0 && order_find_awaited_dependency(s, NULL, vm) != NULL) {
+        if (vm->op != 0 && (order_find_awaited_dependency(s, NULL, vm) != NULL ||
+                            stop_order_holds_op(state_op(s, vm->op)))) {
             cb(ctx, &(struct deadline){DL_ORDER, vm->op, 0, s->opt.start_after_timeout_ms});
         }
     }

@@ -270,7 +270,7 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
 /* X(field, level, help) for lists of VMs; the field holds their names, with commas */
 #define VM_LISTS(X)                                                                                          \
     X(start_after, 6,                                                                                        \
-      "VMs that must be running, with their guest agents responding, before this VM starts: NAME[,NAME]")
+      "VMs that must be ready (application check or guest agent) before this VM starts: NAME[,NAME]")
 
 /* X(field, level, validate, help) for texts; the field is empty for none. options.c has the functions. */
 #define VM_TEXTS(X)                                                                                          \

@@ -541,6 +541,14 @@ struct vm_turn {
 
 /* G3: the last result of the VM's application check (guest/app_check.c). Level 7. */
 enum check_state { CHECK_UNKNOWN, CHECK_PASSED, CHECK_FAILED, CHECK_STATES };
+/* Level 11 (guest/boot.h). It belongs to the check, so a change of that setting forgets it. */
+struct vm_boot {
+    bool in_progress;   /* the VM was started or reset, and has not been ready since */
+    bool check_passed;  /* since the guest booted */
+    bool check_proven;  /* the check has passed at some time */
+    int64_t started_ms; /* wall clock of the cold start that is being timed, or 0 */
+    uint32_t took_ms;   /* from the last timed start until the VM was ready; 0: not measured */
+};
 struct vm_check {
     uint32_t state;     /* enum check_state */
     uint64_t index;     /* the entry that reported it … */
@@ -548,6 +556,7 @@ struct vm_check {
     uint64_t passed_at; /* the last entry that reported success since the VM started; 0: none */
     bool with_others;   /* checks of other VMs failed at the same time */
     char answer[160];
+    struct vm_boot boot;
 };
 
 /* Whether the guest of a VM that runs is up, as far as anybody outside can tell. */
@@ -880,6 +889,7 @@ struct vm {
     uint32_t plan;         /* where the round of decisions that runs will put it; 0: nothing (placement.c) */
     uint32_t unit;         /* its unit in that round, from 1; 0: it is not placed in it */
     const struct vm *stops_after; /* in that round: a VM that depends on it and stops first, or NULL */
+    const struct vm *stop_awaits; /* likewise for a requested stop; valid while op/stop_order.h holds one */
     /* In that round, by room/search.c: the target of its step, and whether it is shut down instead. */
     uint32_t room_planned_on;
     bool is_to_be_displaced;
@@ -1104,6 +1114,8 @@ enum drain_phase {
 #define START_CONFIRMED 4u
 /* Level 11: the operator has named the node, so no other one is tried. */
 #define START_ON_NODE 8u
+/* OP_STOP, OP_SAVE: it waits for the VMs that start after its VM (op/stop_order.h). Level 11. */
+#define STOP_ORDERED 1u
 
 /* D15: what an OP_DISK_CHANGE does (op/disk_change.h). */
 enum disk_action { SNAPSHOT_ADD, SNAPSHOT_REVERT, SNAPSHOT_REMOVE, DISK_RESIZE, DISKS_DELETE, DISK_ACTIONS };

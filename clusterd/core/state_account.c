@@ -3,6 +3,7 @@
  * and whom core_decide has to look at. It follows what an entry has touched.
  */
 #include "core/op/op.h"
+#include "core/op/stop_order.h"
 #include "core/op/storage_firmware.h"
 #include "core/placement/impl.h"
 #include "core/vm/images.h"
@@ -142,10 +143,11 @@ void state_account_vm(struct state *s, struct vm *vm)
 
 /* ---- lists ---- */
 
-static unsigned subsets_of(const struct vm *vm)
+static unsigned subsets_of(const struct state *s, const struct vm *vm)
 {
     bool timed = vm->wait || vm->copy != NULL || (vm->op != 0 && vm->set.start_after[0] != '\0') ||
-                 vm->turn.index != 0 || vm->room.awaited_host != 0 || vm->luns.loss.node != 0;
+                 vm->turn.index != 0 || vm->room.awaited_host != 0 || vm->luns.loss.node != 0 ||
+                 (vm->op != 0 && stop_order_holds_op(state_op(s, vm->op)));
     bool shares = vm->shared != 0 || (vm->next != NULL && vm->next->shared != 0);
     bool unsealed = vm->claims == 0 && vm->op == 0 && vm->wanted != WANT_RUNNING && vm->images.learned &&
                     (!vm->images.sealed || vm->images.launches != 0);
@@ -170,7 +172,7 @@ static void list_add(struct state *s, struct vm_list *list, struct vm *vm)
 static node_set list_vm(struct state *s, struct vm *vm)
 {
     node_set on = vm_claim_set(vm) | vm->unseen, gone = vm->on & ~on;
-    unsigned subsets = subsets_of(vm);
+    unsigned subsets = subsets_of(s, vm);
 
     for (node_set left = on & ~vm->on; left != 0; left &= left - 1) {
         list_add(s, &s->on[node_set_first(left)], vm);
@@ -310,7 +312,7 @@ bool state_accounts(const struct state *s)
         const struct vm *vm = s->vm[i];
 
         if (vm->reserved_on != reserves_on(vm, vm->op ? state_op(s, vm->op) : NULL) ||
-            vm->on != (vm_claim_set(vm) | vm->unseen) || vm->subsets != subsets_of(vm) ||
+            vm->on != (vm_claim_set(vm) | vm->unseen) || vm->subsets != subsets_of(s, vm) ||
             vm->held_on != holds_on(vm) || vm->has_backing_files != images_record_has_backing_files(vm) ||
             vm->directories != images_directory_filter(vm) || order_is_outdated(vm)) {
             return false;

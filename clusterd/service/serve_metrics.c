@@ -454,6 +454,17 @@ static void add_vm_metrics(struct families *f)
             add_sample(f, vm_runs_on_any_of_nodes(vm, there) && !vm_hangs(s, vm), "vm", vm->name, NULL);
         }
     }
+    begin_metric_family(f, "clusterd_vm_ready", "gauge",
+                        "1 if the VM is up and ready: its application check has passed since it booted or, "
+                        "without a check, its guest agent answers, if it ever has. Otherwise 0.");
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vm->wanted == WANT_RUNNING && !vm->suspended) {
+            add_sample(f, vm_runs_on_any_of_nodes(vm, there) && view_vm_is_ready(f->v, vm), "vm", vm->name,
+                       NULL);
+        }
+    }
     begin_metric_family(f, "clusterd_vm_can_fail_over", "gauge",
                         "1 if another node could restart the running VM, otherwise 0. VMs that are not "
                         "restarted automatically have no sample.");

@@ -204,6 +204,8 @@ static void put_vm_show_details(const struct view *v, const struct vm *vm, struc
     if (vm_is_template(vm)) {
         view_put(o, "linked_clones", linked_clones_to_json(v->s, vm));
     }
+    view_put(o, "ready_after_ms",
+             vm->check.boot.took_ms != 0 ? json_object_new_int64(vm->check.boot.took_ms) : NULL);
     view_put(o, "home", view_node_name(v, vm->home));
     view_put(o, "claims", vm_claims_to_json(v, vm));
     view_put_text(o, "saved_state", vm->saved.tag ? vm->saved.path : NULL);
@@ -227,6 +229,7 @@ struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full
 
     view_put_text(o, "name", vm->name);
     view_put_state(o, view_vm_state(v, vm));
+    view_put_bool(o, "ready", view_vm_is_ready(v, vm));
     view_put(o, "node", view_node_name(v, vm_where(v->s, vm)));
     view_put(o, "owner", view_node_name(v, vm->owner));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));

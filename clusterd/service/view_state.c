@@ -4,6 +4,7 @@
 
 #include "common/hash.h"
 #include "core/state_edit.h"
+#include "core/guest/boot.h"
 #include "core/vm/condition.h"
 #include "core/vm/template.h"
 #include "service/view_impl.h"
@@ -134,6 +135,14 @@ struct shown_state view_vm_state(const struct view *v, const struct vm *vm)
         return unknown(recorded.reason == NULL ? recorded.key : recorded.last_known, "no-quorum");
     }
     return recorded;
+}
+
+bool view_vm_is_ready(const struct view *v, const struct vm *vm)
+{
+    const char *key = view_vm_state(v, vm).key;
+
+    return vm_is_ready(v->s, vm) &&
+           (v->quorate ? strcmp(key, STATE_UNKNOWN) != 0 : strcmp(key, "running") == 0);
 }
 
 void view_put_state(struct json_object *o, struct shown_state state)

@@ -23,6 +23,8 @@ struct shown_state {
 node_set view_unreachable_nodes(const struct view *v);
 struct shown_state view_node_state(const struct view *v, const struct node *n);
 struct shown_state view_vm_state(const struct view *v, const struct vm *vm);
+/* A VM whose state is unknown is not ready. */
+bool view_vm_is_ready(const struct view *v, const struct vm *vm);
 /* Adds the member "state", and for an unknown state "last_known_state" and "unknown_reason". */
 void view_put_state(struct json_object *o, struct shown_state state);
 /* Changes whenever view_vm_state() may have changed for a VM that no journal entry has touched. */

@@ -4,7 +4,9 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+#include <string.h>
 
+#include "core/guest/boot.h"
 #include "tests/unit/shell_kit.h"
 
 #define PASSED        "check " UUID " passed connected\n"
@@ -100,7 +102,7 @@ static void a_guest_that_shuts_down_has_not_failed(void **state)
     set_up(&k, "1000");
     answer_checks(&k, 4, SHUTTING_DOWN FAILED);
     assert_int_equal(web(&k)->check.state, CHECK_UNKNOWN);
-    assert_string_equal(web(&k)->check.answer, "the guest seems to be shutting down");
+    assert_string_equal(web(&k)->check.answer, "the guest seems to be shutting down or rebooting");
     kit_close(&k);
 }
 
@@ -119,6 +121,55 @@ static void the_result_of_a_replaced_check_is_ignored(void **state)
     kit_close(&k);
 }
 
+static void set_up_boot(struct kit *k, const char *grace_ms)
+{
+    set_up(k, grace_ms);
+    assert_int_equal(kit_command(k, EV_CMD_VM_RESET, "web", NULL, NULL), 0);
+    kit_end(k, kit_find(k, "reset"), 0, "state: running\n");
+    assert_false(vm_is_ready(shell_state(k->sh), web(k)));
+}
+
+static bool is_boot_probe(const struct kit_run *r)
+{
+    return event_get(&r->param, "booting") != NULL;
+}
+
+static void boot_probes_are_frequent_and_never_count_as_failures(void **state)
+{
+    unsigned boot_probes = 0, regular_probes = 0;
+    struct kit k;
+
+    (void)state;
+    set_up_boot(&k, "1000");
+    while (regular_probes < 2) {
+        struct kit_run *r = await_check(&k, true);
+
+        boot_probes += is_boot_probe(r);
+        regular_probes += !is_boot_probe(r);
+        kit_end(&k, r, 0, FAILED);
+    }
+    assert_in_range(boot_probes, 4, 10);
+    assert_int_equal(web(&k)->check.state, CHECK_UNKNOWN);
+    answer_checks(&k, 1, PASSED);
+    assert_true(vm_is_ready(shell_state(k.sh), web(&k)));
+    assert_false(is_boot_probe(await_check(&k, true)));
+    kit_close(&k);
+}
+
+static void a_booting_guest_is_not_shutting_down(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    set_up_boot(&k, "1000");
+    for (unsigned i = 0; i < 20 && web(&k)->check.state != CHECK_FAILED; i++) {
+        answer_checks(&k, 1, SHUTTING_DOWN FAILED);
+        assert_null(strstr(web(&k)->check.answer, "shutting down"));
+    }
+    assert_int_equal(web(&k)->check.state, CHECK_FAILED);
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +178,8 @@ int main(void)
         cmocka_unit_test(a_failure_is_not_reported_while_the_volume_hangs),
         cmocka_unit_test(a_guest_that_shuts_down_has_not_failed),
         cmocka_unit_test(the_result_of_a_replaced_check_is_ignored),
+        cmocka_unit_test(boot_probes_are_frequent_and_never_count_as_failures),
+        cmocka_unit_test(a_booting_guest_is_not_shutting_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

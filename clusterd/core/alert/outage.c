@@ -3,12 +3,14 @@
  *
  * Failures that overlap form one outage. Each outage has its own nodes, VMs and losses of volumes, so one
  * that lasts does not delay the end of a later one. Below OUTAGES_LEVEL, all failures form one outage.
+ * A restarted VM is down until it counts as ready (guest/boot.h).
  */
 #include <string.h>
 
 #include "common/units.h"
 #include "core/age.h"
 #include "core/alert/alert.h"
+#include "core/guest/boot.h"
 #include "core/node/failure.h"
 #include "core/op/op.h"
 
@@ -37,7 +39,10 @@ static bool is_down(const struct state *s, const struct vm *vm)
     if (vm->claims == 0) { /* this includes a VM that the cluster no longer tries to restart */
         return vm->wanted == WANT_RUNNING && (vm->set.priority != PRIO_NONE || vm_comes_back(vm));
     }
-    return s->node[vm->claim[0].node].state == NODE_UNCLEAN || (o != NULL && o->kind == OP_START);
+    if (s->node[vm->claim[0].node].state == NODE_UNCLEAN || (o != NULL && o->kind == OP_START)) {
+        return true;
+    }
+    return vm->check.boot.in_progress && vm->wanted == WANT_RUNNING && !vm_counts_as_ready(s, vm);
 }
 
 /* ---- the parts of an outage ---- */
@@ -324,7 +329,7 @@ void outage_describe_end(const struct state *s, const struct event *e, char *out
 void decide_outage_end(struct decide *d)
 {
     const struct state *s = d->s;
-    unsigned down[OUTAGES_MAX], all_down = s->outage[0].index != 0 ? count_down_vms(s, down) : 0;
+    unsigned down[OUTAGES_MAX] = {}, all_down = s->outage[0].index != 0 ? count_down_vms(s, down) : 0;
 
     for (unsigned i = 0; i < outage_count(s); i++) {
         char remains[TEXT_SIZE] = "";

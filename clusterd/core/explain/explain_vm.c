@@ -1,5 +1,6 @@
 /* explain_vm.c - explains why a VM is on its node, what blocks it, and which nodes could take it. */
 #include "core/explain/explain.h"
+#include "core/guest/boot.h"
 #include "core/guest/guest.h"
 
 #include "core/vm/images.h"
@@ -111,6 +112,19 @@ static void explain_rules(const struct explanation *e, const struct decide *d, c
     }
 }
 
+static void explain_boot(const struct explanation *e, const struct state *s, const struct vm *vm)
+{
+    const char *condition = boot_describe_condition(vm, false);
+
+    if (condition == NULL || vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING || vm->op != 0 ||
+        vm_is_ready(s, vm)) {
+        return;
+    }
+    explain_line(e, "the VM is not ready until %s%s", condition,
+                 vm_counts_as_ready(s, vm) ? "; no VM waits for that, because the check has never passed"
+                                           : "");
+}
+
 static void explain_guest_cluster(const struct explanation *e, const struct decide *d, const struct vm *vm)
 {
     const char *lost = vm->claims == 1 ? vm_find_network_without_uplink(d->s, vm, vm->claim[0].node) : NULL;
@@ -128,6 +142,7 @@ static void explain_guest_cluster(const struct explanation *e, const struct deci
                      vm->check.state != CHECK_UNKNOWN ? app_check_state_name(vm) : "no result",
                      vm->check.answer[0] != '\0' ? ": " : "", vm->check.answer);
     }
+    explain_boot(e, d->s, vm);
     if (vm->check.state == CHECK_FAILED && app_check_why_no_action(d->s, vm) != NULL) {
         explain_line(e, "the failed check causes no action: %s", app_check_why_no_action(d->s, vm));
     }

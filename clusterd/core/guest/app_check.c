@@ -6,6 +6,7 @@
  */
 #include "core/guest/guest.h"
 #include "core/age.h"
+#include "core/guest/boot.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
@@ -83,6 +84,8 @@ int apply_app_check_result(struct apply *a)
     text_copy(vm->check.answer, sizeof vm->check.answer, e->text);
     if (e->num == CHECK_FAILED) {
         mark_simultaneous_failures(a, vm);
+    } else if (e->num == CHECK_PASSED) {
+        boot_record_passed_check(a, vm);
     }
     return 0;
 }

@@ -3,17 +3,16 @@
  * VM has on_hang=reset.
  */
 #include "core/guest/guest.h"
+#include "core/guest/boot.h"
 #include "core/guest/crash.h"
 #include "core/op/op.h"
-
-#include <string.h>
 
 void guest_forget(struct vm *vm)
 {
     vm->guest = GUEST_UNKNOWN;
     vm->guest_at = 0;
     vm->guest_ms = 0;
-    memset(&vm->check, 0, sizeof vm->check);
+    vm->check = (struct vm_check){.boot = vm->check.boot};
 }
 
 void guests_lost(struct apply *a, uint32_t node)
@@ -54,6 +53,7 @@ int apply_vm_guest(struct apply *a)
     vm->guest = (uint32_t)e->num;
     vm->has_agent = vm->has_agent || e->num == GUEST_ANSWERS;
     vm->guest_at = a->index;
+    boot_record_progress(a, vm);
     return 0;
 }
 

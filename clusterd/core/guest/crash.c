@@ -1,6 +1,7 @@
 #include "core/guest/crash.h"
 
 #include "core/age.h"
+#include "core/guest/boot.h"
 #include "core/op/op.h"
 
 static uint32_t failures_in_event(const struct event *e)
@@ -20,6 +21,12 @@ static bool continues_series(const struct apply *a, const struct vm_failure *las
         return true;
     }
     return last->kind == a->e->num && last->unrecovered == unrecovered;
+}
+
+static bool failure_has_rebooted_guest(const struct event *e, const struct vm *vm)
+{
+    return guest_failure_outcome(e->num) == GUEST_RECOVERS && vm->claims != 0 &&
+           e->index >= vm->failure.run_ended;
 }
 
 int apply_guest_failure(struct apply *a)
@@ -48,6 +55,9 @@ int apply_guest_failure(struct apply *a)
     last->time_ms = e->time_ms;
     last->index = e->index;
     last->unrecovered = unrecovered;
+    if (failure_has_rebooted_guest(e, vm) && vm->set.check[0] != '\0') {
+        boot_record_reset(a, vm); /* the application must pass its check again */
+    }
     return 0;
 }
 

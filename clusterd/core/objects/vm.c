@@ -1,6 +1,7 @@
 /* vm.c - the fields of a VM and of its replica (field.h). A VM's settings have their table in options.h. */
 #include "core/codec/codec.h"
 #include "common/guest_failure.h"
+#include "core/guest/boot.h"
 #include "core/op/stop_wait.h"
 #include "core/vm/backup.h"
 #include "core/vm/backup_result.h"
@@ -570,6 +571,11 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
     {.codec = serialize_backup_results, .level = BACKUP_RESULTS_LEVEL},
     {MEMBER(vm, outage), .level = OUTAGES_LEVEL},
+    {MEMBER(vm, check.boot.in_progress), .level = READY_LEVEL},
+    {MEMBER(vm, check.boot.check_passed), .level = READY_LEVEL},
+    {MEMBER(vm, check.boot.check_proven), .level = READY_LEVEL},
+    {MEMBER(vm, check.boot.started_ms), .level = READY_LEVEL},
+    {MEMBER(vm, check.boot.took_ms), .level = READY_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

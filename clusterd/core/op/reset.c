@@ -3,6 +3,7 @@
  * application check.
  */
 #include "core/op/op.h"
+#include "core/guest/boot.h"
 
 static int begin_vm_reset(struct apply *a)
 {
@@ -31,6 +32,8 @@ static void handle_vm_reset_end(struct apply *a, const struct op *o)
 
     if (vm != NULL && o->state == OPS_DONE) {
         guest_forget(vm);
+        boot_record_reset(a, vm);
+        boot_record_progress(a, vm);
     }
 }
 

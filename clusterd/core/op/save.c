@@ -4,6 +4,7 @@
  */
 #include "core/guest/guest.h"
 #include "core/op/op.h"
+#include "core/op/stop_order.h"
 #include "core/site/site.h"
 #include "core/shutdown/shutdown.h"
 
@@ -56,7 +57,7 @@ static void decide_vm_save_step(struct decide *d, const struct vm *vm, const str
         text_format(why, sizeof why, "the VM cannot be saved%s%s", vm->fixed[0] != '\0' ? ": " : "",
                     vm->fixed);
         decide_op_failed(d, o, why);
-    } else {
+    } else if (!stop_order_delays_op(d, vm, o)) {
         (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node,
                               shutdown_owns_op(d->s, o) ? o->why : "requested by an operator");
     }

@@ -1,5 +1,6 @@
 /* stop.c - `vm stop`: shuts a VM down. With --save, it begins a save operation instead (save.c). */
 #include "core/vm/condition.h"
+#include "core/op/stop_order.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/op/stop_wait.h"
@@ -79,8 +80,9 @@ static bool stop_replaces_op(const struct apply *a, const struct vm *vm, const s
     /* Asking the operator to cancel a migration that a drain or failback has queued would not help, because
      * the drain or failback would begin it again. */
     bool queued_by_parent = o->parent != 0 && vm_move_waits(a->s, vm) != 0;
+    bool ends_wait = stop_order_holds_op(o) && (a->e->flags & (EVF_FORCE | EVF_SAVE)) == EVF_FORCE;
 
-    return (vm->job == 0 && (o->kind == OP_START || queued_by_parent)) ||
+    return (vm->job == 0 && (o->kind == OP_START || queued_by_parent || ends_wait)) ||
            stop_cancels_running_start(a, vm, o) || stop_cancels_storage_migration(a, vm, o) ||
            stop_kills_frozen_vm(a, vm, o) || stop_overtakes_shutdown(a, vm, o);
 }
@@ -142,6 +144,7 @@ static int begin_vm_stop(struct apply *a)
     /* A saved VM that could not be restored stays saved: only --force discards the saved state (S7). */
     vm->wanted = save || (usable && !force) ? WANT_SAVED : WANT_STOPPED;
     vm_reset_failures(vm);
+    stop_order_record_request(a, vm, o);
     return 0;
 }
 
@@ -209,7 +212,7 @@ static void decide_vm_stop_step(struct decide *d, const struct vm *vm, const str
         decide_forced_stop(d, vm, "the previous stop attempt failed; forcing the VM off");
     } else if ((o->flags & EVF_FORCE) != 0) {
         decide_forced_stop(d, vm, stop_job_reason(d->s, o));
-    } else {
+    } else if (!stop_order_delays_op(d, vm, o)) {
         (void)stop_wait_decide_shutdown(d, vm, o, vm->claim[0].node, stop_job_reason(d->s, o));
     }
 }

@@ -1,6 +1,6 @@
 /*
- * order.c - decides when a VM may cold-start: after the VMs in its start_after setting, and within the
- * start limits of its volumes. A restore waits for neither. A VM inherits the priority of the VMs
+ * order.c - decides when a VM may cold-start: once the VMs in its start_after setting are ready, and within
+ * the start limits of its volumes. A restore waits for neither. A VM inherits the priority of the VMs
  * that depend on it and should be running.
  *
  * No VM waits for a VM that will not start: one that was stopped deliberately, is not restarted
@@ -13,7 +13,9 @@
 #include <sys/param.h>
 
 #include "common/units.h"
+#include "core/guest/boot.h"
 #include "core/load/optimize.h"
+#include "core/op/stop_order.h"
 #include "core/shutdown/shutdown.h"
 
 #define CHAIN_MAX 20 /* longest chain of start_after dependencies */
@@ -97,6 +99,13 @@ int order_check_start_after_list(struct apply *a, const char *vm_name, const cha
     return 0;
 }
 
+bool order_depends_on(const struct apply *a, const struct vm *vm, const struct vm *other)
+{
+    struct dependency_path w = {.goal = other->name, .mark = a->index};
+
+    return has_cycle_or_long_chain(a->s, &w, vm->set.start_after);
+}
+
 void order_forget(struct state *s, const char *name)
 {
     for (unsigned i = 0; i < s->vms; i++) {
@@ -119,23 +128,6 @@ void order_forget(struct state *s, const char *name)
 }
 
 /* ---- waiting for dependencies ---- */
-
-/* Whether the VM is running and its guest agent, if any, has reported. A VM that is being stopped does not
- * count, because a drain might restart it elsewhere. */
-static bool vm_is_running_and_ready(const struct state *s, const struct vm *vm)
-{
-    const struct op *o = state_op(s, vm->op);
-
-    if (o != NULL && o->kind == OP_STOP) {
-        return false;
-    }
-    for (unsigned i = 0; i < vm->claims; i++) {
-        if (vm->claim[i].obs == OBS_RUNNING) {
-            return !vm->has_agent || vm->guest != GUEST_UNKNOWN;
-        }
-    }
-    return false;
-}
 
 /* Whether the VM is running or expected to start. Uses only the cluster state, and ignores whether a node
  * can take the VM now. */
@@ -177,7 +169,7 @@ const struct vm *order_find_awaited_dependency(const struct state *s, const stru
     while (start_after_applies(s, vm) && list_next(&at, name)) {
         const struct vm *first = state_vm(s, name);
 
-        if (first != NULL && !vm_is_running_and_ready(s, first) && is_expected_to_run(s, first) &&
+        if (first != NULL && !vm_counts_as_ready(s, first) && is_expected_to_run(s, first) &&
             (d == NULL || may_start_soon(d, first))) {
             return first;
         }
@@ -193,10 +185,12 @@ void order_append_unmet_dependency_note(const struct state *s, const struct vm *
     while (!vm_is_saved(vm) && list_next(&at, name)) {
         const struct vm *first = state_vm(s, name);
 
-        if (first != NULL && !vm_is_running_and_ready(s, first)) {
+        if (first != NULL && !vm_counts_as_ready(s, first)) {
+            bool boots = first->claims == 1 && first->claim[0].obs == OBS_RUNNING && first->op == 0;
+
             text_format(text, sizeof text,
                         "%.200s; the VM starts without waiting for VM '%s' (start_after), which is %s", why,
-                        name, vm_state_text(s, first));
+                        name, boots ? "not ready" : vm_state_text(s, first));
             text_copy(why, TEXT_SIZE, text);
             return;
         }
@@ -316,6 +310,7 @@ void order_plan_stops(const struct decide *d)
 {
     const struct state *s = d->s;
 
+    stop_order_plan_round(s);
     if (s->node_ops == 0) {
         return;
     }
@@ -336,6 +331,11 @@ int deadline_expire_start_after_wait(struct apply *a)
 {
     struct op *o = state_op(a->s, a->e->id);
 
+    if (stop_order_holds_op(o)) {
+        state_touch(a->s, state_vm(a->s, o->subject));
+        o->phase &= ~STOP_ORDERED;
+        return 0;
+    }
     if (o == NULL || o->kind != OP_START || o->state != OPS_QUEUED || (o->phase & START_WAITED) != 0) {
         return reject(a, RC_REFUSED,
                       "the timer is obsolete, because the VM is no longer waiting for other VMs to start");
@@ -454,8 +454,9 @@ static void begin_start_count_window(struct apply *a, struct volume *v)
     v->starts_ms = a->s->time_ms;
 }
 
-void order_count_start(struct apply *a, const struct vm *vm)
+void order_count_start(struct apply *a, struct vm *vm)
 {
+    boot_record_start(a, vm);
     for (unsigned i = 0; !LEGACY_BELOW(a->s, 6) && i < vm->disks; i++) {
         struct volume *v = (struct volume *)(uintptr_t)volume_if_first_vm_disk_on_it(a->s, vm, i);
 
@@ -550,8 +551,10 @@ bool order_note_why_start_waits(struct decide *d, const struct vm *vm)
     const struct volume *v = order_find_volume_at_start_limit(d->s, vm);
 
     if (first != NULL) {
-        decide_note(d, "the VM waits until VM '%s' is running%s (start_after); it waits at most %s",
-                    first->name, first->has_agent ? " and its guest agent responds" : "",
+        const char *condition = boot_describe_condition(first, true);
+
+        decide_note(d, "the VM waits until VM '%s' is running%s%s (start_after); it waits at most %s",
+                    first->name, condition != NULL ? " and " : "", condition != NULL ? condition : "",
                     duration_text(d->s->opt.start_after_timeout_ms).text);
     } else if (v != NULL && v->booting < d->s->opt.starts_per_volume) {
         decide_note(d,

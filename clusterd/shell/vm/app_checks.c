@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/guest/guest.h"
+#include "core/guest/boot.h"
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
@@ -12,6 +14,12 @@
 #define RUN_MS     90000 /* the agent's timeout; it probes 16 VMs at a time */
 #define SOON_MS    1000
 #define AWAITED_MS 2000 /* check interval while other members of a guest cluster wait for this VM */
+
+/* Boot probes cost a node at most two runs of the agent per second, however many VMs boot. */
+#define BOOT_PROBED_MAX 16
+#define BOOT_AWAITED_MS 500  /* interval for a VM that others start after */
+#define BOOT_OTHER_MS   2000 /* interval for any other VM */
+#define BOOT_PROBES_MS  600000
 
 static void app_checks_fini(void *module)
 {
@@ -61,6 +69,8 @@ static void track_app_check_of_vm(struct app_checks *c, const struct vm *vm)
     }
     if (v != NULL && (v->changed != vm->changed || v->grace_ms == 0)) {
         begin_check_grace_period(c, v, vm); /* the VM was started, migrated, reset or paused */
+        v->probing = ROUND_NONE;
+        v->boot_probes_end_ms = c->base->now + MAX(BOOT_PROBES_MS, c->local->st->opt.start_after_timeout_ms);
     }
 }
 
@@ -90,36 +100,125 @@ static uint64_t app_check_interval_ms(const struct vm *vm)
     return awaited && vm->set.check_interval_ms > AWAITED_MS ? AWAITED_MS : vm->set.check_interval_ms;
 }
 
-static void start_due_app_checks(struct app_checks *c)
+static const struct vm *checked_vm_state(const struct app_checks *c, const struct checked_vm *v)
+{
+    return state_vm_by_uuid(c->local->st, v->uuid);
+}
+
+static uint64_t boot_probe_interval_ms(const struct vm *vm)
+{
+    return vm->dependents_depth > 0 ? BOOT_AWAITED_MS : BOOT_OTHER_MS;
+}
+
+static uint64_t probe_interval_ms(const struct vm *vm, enum check_round round)
+{
+    return round == ROUND_BOOT ? boot_probe_interval_ms(vm) : app_check_interval_ms(vm);
+}
+
+static uint64_t probe_due_ms(const struct app_checks *c, const struct checked_vm *v, enum check_round round)
+{
+    const struct vm *vm = checked_vm_state(c, v);
+    const bool boots = vm->check.boot.in_progress && c->base->now < v->boot_probes_end_ms;
+    uint64_t last_ms = v->probed_ms;
+
+    if (v->probing != ROUND_NONE || (round == ROUND_BOOT && !boots)) {
+        return NEVER;
+    }
+    if (round == ROUND_BOOT) {
+        last_ms = MAX(last_ms, v->boot_probed_ms);
+    } else if (boots && c->base->now < v->grace_ms) {
+        /* While failures do not count, boot probes replace the regular ones, which may take much longer. */
+        last_ms = MAX(last_ms, MAX(v->boot_probed_ms, v->grace_ms - vm->set.check_grace_ms));
+    }
+    return last_ms != 0 ? last_ms + probe_interval_ms(vm, round) : 0;
+}
+
+/* Orders the boot probes: awaited VMs come first, and then those that have waited longest. */
+static uint64_t boot_probe_rank(const struct app_checks *c, const struct checked_vm *v)
+{
+    return v->boot_probed_ms + (checked_vm_state(c, v)->dependents_depth > 0 ? 0 : BOOT_PROBES_MS);
+}
+
+/* VMs that are nearly due are included, so that one agent run serves many. */
+static struct checked_vm *next_vm_to_probe(const struct app_checks *c, enum check_round round)
+{
+    struct checked_vm *best = NULL;
+
+    for (struct checked_vm *v = c->vm; v < c->vm + c->n; v++) {
+        if (probe_due_ms(c, v, round) > c->base->now + probe_interval_ms(checked_vm_state(c, v), round) / 4) {
+            continue;
+        }
+        if (round == ROUND_REGULAR) {
+            return v;
+        }
+        best = best == NULL || boot_probe_rank(c, v) < boot_probe_rank(c, best) ? v : best;
+    }
+    return best;
+}
+
+static void mark_as_probed(const struct app_checks *c, struct checked_vm *v, enum check_round round)
+{
+    v->probing = round;
+    v->stopping = false;
+    if (round == ROUND_BOOT) {
+        v->boot_probed_ms = c->base->now;
+    } else {
+        v->probed_ms = c->base->now;
+        v->storage_worked = v->failures > 0 && v->doubted == 0;
+    }
+}
+
+static void end_round(struct app_checks *c, enum check_round round, struct run *r)
+{
+    for (struct checked_vm *v = c->vm; v < c->vm + c->n; v++) {
+        v->probing = v->probing == round ? ROUND_NONE : v->probing;
+    }
+    c->round[round].run = NULL;
+    run_free(c->runs, r);
+}
+
+static void start_round(struct app_checks *c, enum check_round round)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "checks", .timeout_ms = RUN_MS};
     char list[EVENT_VALUE_MAX + 1] = ""; /* a longer agent parameter would be truncated */
+    const unsigned most = round == ROUND_BOOT ? BOOT_PROBED_MAX : PROBED_MAX;
     struct run *r = run_new(c->runs, RUN_APP_CHECKS);
     struct params param = {0};
+    struct checked_vm *v;
     size_t len = 0;
 
-    for (unsigned i = 0, probed = 0; i < c->n && r != NULL; i++) {
-        struct checked_vm *v = &c->vm[i];
-        const struct vm *vm = state_vm_by_uuid(c->local->st, v->uuid);
+    c->round[round].earliest_ms = c->base->now + (round == ROUND_BOOT ? BOOT_AWAITED_MS : SOON_MS);
+    if (r == NULL) {
+        return;
+    }
+    for (unsigned probed = 0; probed < most && (v = next_vm_to_probe(c, round)) != NULL; probed++) {
+        const char *check = checked_vm_state(c, v)->set.check;
 
-        /* VMs that are nearly due are included, so that one agent run serves many. */
-        v->probing = probed < PROBED_MAX && len + strlen(v->uuid) + strlen(vm->set.check) + 2 < sizeof list &&
-                     (v->probed_ms == 0 || v->probed_ms + app_check_interval_ms(vm) * 3 / 4 <= c->base->now);
-        if (v->probing) {
-            len += (size_t)snprintf(list + len, sizeof list - len, "%s %s\n", v->uuid, vm->set.check);
-            v->probed_ms = c->base->now;
-            v->stopping = false;
-            v->storage_worked = v->failures > 0 && v->doubted == 0;
-            probed++;
+        if (len + strlen(v->uuid) + strlen(check) + 2 >= sizeof list) {
+            break;
         }
+        len += (size_t)snprintf(list + len, sizeof list - len, "%s %s\n", v->uuid, check);
+        mark_as_probed(c, v, round);
     }
-    if (r != NULL) {
-        c->index = c->local->applied;
-        params_put(&param, VM_PARAM(checks), "%s", list);
-        if (run_agent(c->runs, r, &spec, &param) != 0) {
-            run_free(c->runs, r);
-        }
+    r->index = c->local->applied;
+    c->round[round].run = r;
+    params_put(&param, VM_PARAM(checks), "%s", list);
+    if (round == ROUND_BOOT) {
+        params_put(&param, VM_PARAM(booting), "1");
     }
+    if (run_agent(c->runs, r, &spec, &param) != 0) {
+        end_round(c, round, r);
+    }
+}
+
+static uint64_t round_due_ms(const struct app_checks *c, enum check_round round)
+{
+    uint64_t due = NEVER;
+
+    for (unsigned i = 0; i < c->n && c->round[round].run == NULL; i++) {
+        due = MIN(due, probe_due_ms(c, &c->vm[i], round));
+    }
+    return MAX(due, c->round[round].earliest_ms);
 }
 
 static void app_checks_run_if_due(void *module)
@@ -130,19 +229,12 @@ static void app_checks_run_if_due(void *module)
         return;
     }
     refresh_checked_vm_list(c);
-    c->next_ms = NEVER;
-    for (unsigned i = 0; i < c->n; i++) {
-        const struct checked_vm *v = &c->vm[i];
-        uint64_t due = v->probed_ms != 0
-                           ? v->probed_ms + app_check_interval_ms(state_vm_by_uuid(c->local->st, v->uuid))
-                           : 0;
-
-        c->next_ms = due < c->next_ms ? due : c->next_ms;
+    for (enum check_round round = ROUND_REGULAR; round < CHECK_ROUNDS; round++) {
+        if (round_due_ms(c, round) <= c->base->now) {
+            start_round(c, round);
+        }
     }
-    if (c->next_ms <= c->base->now) {
-        c->next_ms = c->base->now + SOON_MS;
-        start_due_app_checks(c);
-    }
+    c->next_ms = MIN(round_due_ms(c, ROUND_BOOT), round_due_ms(c, ROUND_REGULAR));
 }
 
 static uint64_t app_checks_next_wakeup_ms(const void *module)
@@ -154,7 +246,8 @@ static void app_checks_on_event_applied(void *module, const struct event *e)
 {
     struct app_checks *c = module;
     bool may_add = e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_DEADLINE ||
-                   e->kind == EV_OP_END || e->kind == EV_CMD_VM_SET || e->kind == EV_CMD_VM_EDIT;
+                   e->kind == EV_OP_END || e->kind == EV_CMD_VM_SET || e->kind == EV_CMD_VM_EDIT ||
+                   e->kind == EV_GUEST_FAILURE;
 
     if (may_add && c->next_ms > c->base->now + SOON_MS) {
         c->next_ms = c->base->now + SOON_MS;
@@ -177,18 +270,27 @@ void app_checks_mark_volume_healthy(struct app_checks *c, const char *volume)
     }
 }
 
-static void report_check_state(struct app_checks *c, const struct vm *vm, enum check_state state,
-                               const char *check_output)
+static bool is_recorded(const struct state *s, const struct vm *vm, enum check_state state,
+                        const char *check_output)
+{
+    if (state != vm->check.state || (state == CHECK_PASSED && boot_needs_check_report(s, vm))) {
+        return false;
+    }
+    return state == CHECK_UNKNOWN ? strcmp(check_output, vm->check.answer) == 0
+                                  : vm->check.index > vm->changed;
+}
+
+static void report_check_state(struct app_checks *c, const struct checked_vm *v, const struct vm *vm,
+                               enum check_state state, const char *check_output)
 {
     struct event e;
 
-    if (state == vm->check.state && (state == CHECK_UNKNOWN ? strcmp(check_output, vm->check.answer) == 0
-                                                            : vm->check.index > vm->changed)) {
+    if (is_recorded(c->local->st, vm, state, check_output)) {
         return;
     }
     event_init(&e, EV_VM_CHECK);
     e.node = c->base->cfg.self;
-    e.index = c->index;
+    e.index = c->round[v->probing].run->index;
     e.num = state;
     memcpy(e.subject, vm->name, sizeof e.subject);
     if (event_put(&e, "check", vm->set.check) == 0 && event_set_text(&e, check_output) == 0) {
@@ -204,13 +306,13 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
 
     if (fault != NULL || vm->op != 0) {
         begin_check_grace_period(c, v, vm); /* the guest needs time to recover from the fault or operation */
-        report_check_state(c, vm, CHECK_UNKNOWN,
+        report_check_state(c, v, vm, CHECK_UNKNOWN,
                            fault != NULL ? fault : "an operation on the VM is in progress");
         return;
     }
-    if (v->stopping) {
+    if (v->stopping && boot_check_has_passed(vm)) { /* else the agent has seen the previous boot end */
         v->failures = 0;
-        report_check_state(c, vm, CHECK_UNKNOWN, "the guest seems to be shutting down");
+        report_check_state(c, v, vm, CHECK_UNKNOWN, "the guest seems to be shutting down or rebooting");
         return;
     }
     if (v->probed_ms < v->grace_ms) {
@@ -225,27 +327,32 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
         volumes_check_for_vm(c->volumes, vm);
     }
     if (v->failures >= vm->set.check_failures && v->storage_worked) {
-        report_check_state(c, vm, CHECK_FAILED, check_output);
+        report_check_state(c, v, vm, CHECK_FAILED, check_output);
     }
 }
 
-static void handle_app_check_result_line(struct app_checks *c, const char *line)
+static void handle_app_check_result_line(struct app_checks *c, enum check_round round, const char *line)
 {
     char uuid[40], word[16], answer[sizeof((struct vm *)0)->check.answer] = "";
     struct checked_vm *v =
         sscanf(line, "check %39s %15s %159[ -~]", uuid, word, answer) >= 2 ? find_checked_vm(c, uuid) : NULL;
-    const struct vm *vm = v != NULL && v->probing ? state_vm_by_uuid(c->local->st, uuid) : NULL;
+    const struct vm *vm = v != NULL && v->probing == round ? state_vm_by_uuid(c->local->st, uuid) : NULL;
 
     if (!needs_app_check(c, vm) || vm->changed != v->changed || name_hash(vm->set.check) != v->check) {
         return;
     }
-    v->probing = false;
-    if (strcmp(word, "failed") == 0) {
-        handle_failed_app_check(c, v, vm, answer);
-        return;
+    if (strcmp(word, "passed") == 0) {
+        v->failures = 0;
+        report_check_state(c, v, vm, CHECK_PASSED, answer);
+    } else if (strcmp(word, "failed") == 0) {
+        if (round == ROUND_REGULAR) {
+            handle_failed_app_check(c, v, vm, answer);
+        }
+    } else if (round == ROUND_REGULAR || c->base->now < v->grace_ms) {
+        v->failures = 0;
+        report_check_state(c, v, vm, CHECK_UNKNOWN, answer);
     }
-    v->failures = 0;
-    report_check_state(c, vm, strcmp(word, "passed") == 0 ? CHECK_PASSED : CHECK_UNKNOWN, answer);
+    v->probing = ROUND_NONE;
 }
 
 /* "shutdown UUID SECONDS" precedes the result of a check that has failed during a shutdown (G3). */
@@ -265,19 +372,20 @@ static void handle_shutdown_line(struct app_checks *c, const char *line)
 static void app_checks_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct app_checks *c = module;
+    const enum check_round round = r == c->round[ROUND_BOOT].run ? ROUND_BOOT : ROUND_REGULAR;
     const char *at = res->output, *line;
     size_t len;
 
     while (res->started && (line = output_next_line(&at, &len)) != NULL) {
         handle_shutdown_line(c, line);
-        handle_app_check_result_line(c, line);
+        handle_app_check_result_line(c, round, line);
     }
-    run_free(c->runs, r);
+    end_round(c, round, r);
+    c->next_ms = c->base->now;
 }
 
 const struct probe app_checks_probe = {
     .purpose = RUN_APP_CHECKS,
-    .one_at_a_time = true,
     .consider = app_checks_run_if_due,
     .next_ms = app_checks_next_wakeup_ms,
     .applied = app_checks_on_event_applied,

@@ -4,12 +4,17 @@
  *
  * A failure is reported only after the VM's check_grace_ms have passed, and only if the VM's volumes have
  * been seen to work since the failures began. core/guest/app_check.c decides on the action.
+ *
+ * A VM that is booting gets frequent boot probes, so that it is seen to be ready soon. Their failures never
+ * count. They have their own runs of the agent, so that a hung application does not delay them.
  */
 #ifndef CLUSTERD_SHELL_APP_CHECKS_H
 #define CLUSTERD_SHELL_APP_CHECKS_H
 
 #include "shell/host/probe.h"
 #include "shell/host/volumes.h"
+
+enum check_round { ROUND_NONE, ROUND_REGULAR, ROUND_BOOT, CHECK_ROUNDS };
 
 struct checked_vm {
     char uuid[40];
@@ -19,7 +24,8 @@ struct checked_vm {
     uint64_t changed;   /* copy of vm->changed; when that differs, the grace period restarts */
     uint64_t grace_ms;  /* until when failed checks are ignored */
     uint64_t probed_ms; /* when the VM's last application check began, or 0 */
-    bool probing;
+    uint64_t boot_probed_ms, boot_probes_end_ms;
+    enum check_round probing; /* the run whose result is awaited */
     bool stopping;     /* the current check has found that a shutdown began less than stop_timeout_ms ago */
     unsigned failures; /* consecutive failures */
     /* The disks whose storage might be causing the failures, one bit per disk. The first failed check sets
@@ -39,7 +45,10 @@ struct app_checks {
     struct checked_vm *vm; /* owned */
     unsigned n;
     uint64_t next_ms;
-    uint64_t index; /* index of the last applied journal entry when the current checks began */
+    struct {
+        const struct run *run; /* NULL unless it is in progress */
+        uint64_t earliest_ms;  /* of the next run */
+    } round[CHECK_ROUNDS];
 };
 
 extern const struct probe app_checks_probe;

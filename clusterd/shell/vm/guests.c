@@ -13,6 +13,7 @@
 #define AGENT_CHANNEL "org.qemu.guest_agent." /* the channel's name in the domain XML */
 #define FRESH_MS      300000 /* for this long after a VM arrives, poll often until its agent answers */
 #define OFTEN_MS      2000
+#define DEPENDENCY_MS 1000  /* replaces OFTEN_MS for a VM that others start after */
 #define SOON_MS       1000  /* delay after an entry that may have brought a VM here */
 #define SILENT_CHECKS 3     /* a guest is hung after this many silent checks in a row, and guest_hang_ms */
 #define ASKED_MAX     64    /* maximum guests per run of the agent */
@@ -68,6 +69,7 @@ static void update_guest_health_record(struct guests *g, const struct vm *vm, co
     if (v != NULL) {
         v->came_ms = turn_awaits_guest_agent_reply(vm) && !v->awaited ? g->base->now : v->came_ms;
         v->awaited = turn_awaits_guest_agent_reply(vm);
+        v->has_dependents = vm->dependents_depth > 0;
     }
     if (v != NULL && (vm->op != 0 || vm->job != 0)) { /* an operation may slow the guest down */
         v->lived_ms = g->base->now;
@@ -99,9 +101,10 @@ static void update_guest_list(struct guests *g)
 
 static uint64_t guest_poll_interval_ms(const struct guests *g, const struct guest_seen *v)
 {
-    return (!v->answered || v->awaited) && g->base->now < v->came_ms + FRESH_MS
-               ? OFTEN_MS
-               : g->local->st->opt.guest_hang_ms / 4;
+    if ((v->answered && !v->awaited) || g->base->now >= v->came_ms + FRESH_MS) {
+        return g->local->st->opt.guest_hang_ms / 4;
+    }
+    return v->has_dependents ? DEPENDENCY_MS : OFTEN_MS;
 }
 
 static uint64_t next_guest_poll_ms(const struct guests *g, const struct guest_seen *v)
