@@ -112,7 +112,7 @@ struct json_object *replay_journal_and_compare_versions(const char *new_version)
  * an earlier installation was never verified, so the current state might already be broken. */
 int verify_save_pre_update_state(bool keep_existing_record, struct err *err);
 /* Compares the host with the state that verify_save_pre_update_state() has recorded. Retries for up to
- * patience_ms, because a host needs time to settle after a boot. */
+ * retry_for_ms, because a host needs time to settle after a boot, but tries at least three times. */
 int verify_host_has_not_regressed(long retry_for_ms, struct err *err);
 
 #endif

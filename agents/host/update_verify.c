@@ -17,7 +17,7 @@
 #define RECORD          "before"
 #define PAUSE_S         5
 #define PATIENCE_MAX_MS 120000
-#define RECORD_TRIES    3
+#define TRIES           3
 
 static const struct {
     const char *key, *what;
@@ -120,7 +120,7 @@ int verify_save_pre_update_state(bool keep_existing_record, struct err *err)
     if (earlier != NULL) {
         return 0;
     }
-    for (unsigned tries = 0; tries < RECORD_TRIES && rc != 0; tries++) {
+    for (unsigned tries = 0; tries < TRIES && rc != 0; tries++) {
         rc = read_host_state(state, err);
     }
     return rc != 0 ? rc : update_save_state_file(RECORD, state, err);
@@ -195,13 +195,17 @@ int verify_host_has_not_regressed(long retry_for_ms, struct err *err)
     AUTO_JSON struct json_object *before = update_load_state_file(RECORD);
     int64_t until_us = g_get_monotonic_time() +
                        (retry_for_ms < PATIENCE_MAX_MS ? retry_for_ms : PATIENCE_MAX_MS) * INT64_C(1000);
-    int rc;
 
     if (before == NULL) {
         return err_set(err, RC_FAILED, "the record of the host's state before the update is missing");
     }
-    while ((rc = compare_with_pre_update_state(before, err)) != 0 && g_get_monotonic_time() < until_us) {
+    for (unsigned tries = 1;; tries++) {
+        int rc = compare_with_pre_update_state(before, err);
+
+        /* One slow probe, on any host, can use up the time and also cause a finding. */
+        if (rc == 0 || (tries >= TRIES && g_get_monotonic_time() >= until_us)) {
+            return rc;
+        }
         (void)sleep(PAUSE_S);
     }
-    return rc;
 }

@@ -174,6 +174,12 @@ tests_agents_test_reboot_SOURCES = tests/agents/test_reboot.c agents/host/update
 tests_agents_test_reboot_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_agents_test_reboot_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/agents/test_update_verify
+tests_agents_test_update_verify_SOURCES = tests/agents/test_update_verify.c agents/host/update_verify.c
+tests_agents_test_update_verify_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_CTL_PROGRAM='"clusterctl"'
+tests_agents_test_update_verify_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
+tests_agents_test_update_verify_LDADD = libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS)
+
 TESTS += tests/agents/processes tests/agents/host
 EXTRA_DIST += tests/agents/processes tests/agents/host
 
