@@ -236,7 +236,8 @@ class Knowledge:
             return known | {"state": "online"}
         if not self.has_quorum:
             return known | {"state": "unknown", "last_known_state": self.site.last_known[name]}
-        return known | {"state": OneOf("unclean", "fencing") if name in self.site.boots else "offline"}
+        # It is "awaited" if the others have lost quorum too, for a moment or shortly before (K8).
+        return known | {"state": OneOf("unclean", "fencing", "awaited") if name in self.site.boots else "offline"}
 
     def _may_have_started_elsewhere(self, vm):
         return not self.has_quorum and (vm.wanted == "running" or
