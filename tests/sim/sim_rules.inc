@@ -759,7 +759,7 @@
 {"vm-set rejected: start_after: *", false},
 {"vm-set rejected: _ requires feature level #, but the cluster is at level #", false},
 {"deadline: boot timer expired (delay before more VMs may start from a volume)", true},
-{"deadline: order timer expired (maximum wait for the VMs listed in a VM's start_after setting)", true},
+{"deadline: order timer expired (maximum wait of a start or stop because of start_after)", true},
 {"deadline rejected: the timer is obsolete, because no VM is waiting to start from the volume", true},
 {"op-end operation: the node is isolated but still running: it keeps updating its heartbeat on the witness (N#)", true},
 {"op-end operation: VM _ could not be moved off the node: update on node _: it does not run", true},

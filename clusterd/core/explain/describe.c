@@ -228,7 +228,7 @@ static void describe_room_plan(const struct state *s, const struct event *e, cha
         } else {
             text_append(out, size, "%s %s '%s' %s node '%s'", between, key, vm + 1,
                         strcmp(key, "start") == 0 ? "on" : "to",
-                        node_name(s, (uint32_t)strtoul(value, NULL, 10)));
+                        node_name(s, (uint32_t)strtol(value, NULL, 10)));
         }
         between = ",";
     }
@@ -432,7 +432,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_DRAIN] = "time to migrate VMs off a host that is shutting down",
         [DL_COPY] = "delay before a step of a storage migration is retried",
         [DL_ALERT] = "delay before an alert's next delivery",
-        [DL_ORDER] = "maximum wait for the VMs listed in a VM's start_after setting",
+        [DL_ORDER] = "maximum wait of a start or stop because of start_after",
         [DL_BOOT] = "delay before more VMs may start from a volume",
         [DL_SELF_FENCE] = "time for the watchdog to reset a lost node",
         [DL_ENDED] = "time for a lost node to stop its VMs",
