@@ -26,8 +26,8 @@ static const char *const allowed[] = {
         " trap_monitor_success trap_node_states trap_resource_tasks trap_snmp_persistent_dir trap_version"
         " SSL_CERT_FILE ",
     [SECRET_VOLUME] =
-        " activation_mode device discovery_type fast_stop force_unmount fstype lvname partial_activation"
-        " portal run_fsck tag target try_recovery udev vg_access_mode vgname volgrpname ",
+        (" activation_mode device discovery_type fast_stop force_unmount fstype lvname partial_activation"
+         " portal run_fsck tag target try_recovery udev vg_access_mode vgname volgrpname "),
 };
 
 /* ---- the allow-list ---- */
