@@ -39,7 +39,7 @@ const tenants = (name) => listing(/** @type {Listing<Tenant>} */ ({
     columns: {
         VM: (vm) => link("vm", vm.name),
         State: (vm) => liveState(live.vms.get(vm.name)),
-        "Size of all its disks": (vm) => (vm.size ? size(vm.size) : "-"),
+        "Disk size": (vm) => (vm.size ? size(vm.size) : "-"),
         Allocated: (vm) => (vm.size ? size(vm.allocated) : "-"),
     },
 }));
