@@ -265,7 +265,7 @@
     X(EV_VM_FALLBACK, "vm-fallback", 'D', 9)                                                                 \
     /* D16: the pending changes of subject are dropped */                                                    \
     X(EV_CMD_VM_DISCARD, "vm-discard", 'C', 9)                                                               \
-    /* D14: subject, node; kv order, command. With an id, it only sets that operation's subject. */          \
+    /* D14: subject, node; kv order, command, key, digest. With an id, it only updates that operation. */    \
     X(EV_CMD_CREATE, "create", 'C', 9)                                                                       \
     /* D17: begins OP_REPLACE: subject; id = its OP_CREATE */                                                \
     X(EV_CMD_VM_HOLD, "vm-hold", 'C', 9)                                                                     \

@@ -576,6 +576,14 @@ enum vm_condition {
     CONDITIONS
 };
 
+/* What lets a creation recognize its repetition (docs/dev/creation.md). Both are hexadecimal hashes. */
+#define CREATION_KEY_LEVEL 11
+#define CREATION_HASH_SIZE 33
+struct creation_key {
+    char id[CREATION_HASH_SIZE];     /* of the caller and its idempotency key; empty: it gave none */
+    char digest[CREATION_HASH_SIZE]; /* of what was requested */
+};
+
 /* D10, D11: the image files that a VM last ran on (images.h). */
 struct vm_images {
     char *record;            /* owned; common/image_list.h; NULL: LEGACY, added below level 7 */
@@ -850,6 +858,7 @@ struct vm {
     struct vm_shutdown shutdown;
     struct vm_room room;
     struct vm_luns luns;
+    struct creation_key creation_key;
     char unstored[TEXT_SIZE]; /* level 11: changes to the running VM that its definition lacks, and why */
     /* Level 11. Only dry runs and hints use these two; the agents check for themselves. */
     char disk_job[DISK_JOB_SIZE];
@@ -1163,6 +1172,7 @@ struct op {
     int64_t until_ms;          /* drain: wall clock at which the node is resumed; 0: never; level 8 */
     struct disk_change change; /* level 8 */
     char order[16];            /* OP_CREATE: the ID of its files on its node (common/creation.h) */
+    struct creation_key creation_key;
 #define X(key, job, ops, since, size) char key[size]; /* empty: no agent has reported it */
     OPERATION_RESULTS(X)
 #undef X
@@ -1272,10 +1282,11 @@ struct usage {
     struct held_capacity held; /* not included in the above */
 };
 
-/* What the coordinator has reported about the floating address (core/network/address.h). Level 7. */
+/* What its holder has reported about the floating address (core/network/address.h). Level 7. */
 struct address_report {
     uint64_t term;         /* of the report; 0: there is none */
-    char error[TEXT_SIZE]; /* empty: the coordinator holds the address */
+    char error[TEXT_SIZE]; /* empty: the node holds the address */
+    uint32_t node;         /* that has reported; level 11, 0 before: the coordinator */
 };
 
 /* N8: the rolling update that is scheduled or running, or else the last one (rolling/rolling.h). Level 7. */

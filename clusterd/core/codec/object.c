@@ -63,6 +63,10 @@ void serialize_op(struct codec *c, struct op *o)
     if (o->kind == OP_CREATE) {
         C_STR(c, o->order);
     }
+    if (o->kind == OP_CREATE && c->level >= CREATION_KEY_LEVEL) {
+        C_STR(c, o->creation_key.id);
+        C_STR(c, o->creation_key.digest);
+    }
     if (o->kind == OP_DISK_CHANGE) {
         serialize_disk_change(c, &o->change);
     }
@@ -218,6 +222,9 @@ void serialize_cluster_wide_state(struct codec *c, struct state *s)
         C_STR(c, s->opt.address);
         serialize_u64(c, &s->address.term);
         C_STR(c, s->address.error);
+    }
+    if (c->level >= 11) {
+        serialize_node_id(c, &s->address.node);
     }
     if (!LEGACY_BELOW(c, 7)) {
         C_STR(c, s->opt.default_volume);

@@ -567,6 +567,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, failure.run_ended), .level = 11},
     {MEMBER(vm, disk_job), .level = DISK_JOB_LEVEL},
     {MEMBER(vm, only_method_failed), .level = DISK_JOB_LEVEL},
+    {MEMBER(vm, creation_key.id), .level = CREATION_KEY_LEVEL},
+    {MEMBER(vm, creation_key.digest), .level = CREATION_KEY_LEVEL},
     {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
     {.codec = serialize_backup_results, .level = BACKUP_RESULTS_LEVEL},
