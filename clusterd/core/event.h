@@ -321,6 +321,8 @@
     X(EV_NODE_LUNS, "node-luns", 'F', 11)                                                                    \
     /* node, subject; index = applied at the failure; num = enum guest_failure; kv count */                  \
     X(EV_GUEST_FAILURE, "guest-failure", 'F', 11)                                                            \
+    /* G4: node; it changes nothing, and confirms that node's state (shell/consensus/barrier.h) */           \
+    X(EV_BARRIER, "read-barrier", 'F', 11)                                                                   \
     /* node; text = a line NETWORK=MTU for each network of VMs (guest/mtu.h) */                              \
     X(EV_NODE_MTUS, "node-mtus", 'F', 11)
 

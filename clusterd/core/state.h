@@ -411,6 +411,7 @@ struct vm_failure {
 struct vm_stop {
     char by[NAME_SIZE];
     int64_t time_ms; /* wall clock */
+    bool forced;     /* G4: by `vm stop --force`, which only `vm start` undoes; level 11 */
 };
 
 /* A guest that was asked to shut down, and has been left running because it was still writing. Level 11. */
@@ -828,6 +829,7 @@ struct vm {
     struct vm_images images;   /* level 7 */
     struct vm_stop stop;
     struct vm_stop_wait stop_wait;
+    node_set cut_off_on; /* G4: a disk fence has released its claim there, but it may still run; level 11 */
     char machine[NAME_SIZE]; /* the machine type of its last cold start; empty: not known */
     char **lacks_why;        /* owned; by node, for those in `lacks`; NULL, or NULL for one: lacks_what */
     node_set lacks_feature;  /* those in `lacks` that lack only a feature of domain/features.h */

@@ -308,6 +308,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_WITNESS_ADD] = REACH_NAMED,
     [EV_NODE_ARMED] = REACH_NAMED,
     [EV_NODE_POLICY] = REACH_NAMED,
+    [EV_BARRIER] = REACH_NAMED,
     [EV_QUORUM_OUTAGE] = REACH_NAMED,
     [EV_WITNESS_REMOVED] = REACH_NAMED,
     [EV_CMD_SITE_ACCEPT] = REACH_NAMED,
@@ -394,6 +395,12 @@ static int apply_nothing(struct apply *a)
     return 0;
 }
 
+static int apply_barrier(struct apply *a)
+{
+    a->out->routine = true;
+    return 0;
+}
+
 static int dispatch(struct apply *a)
 {
     static int (*const kinds[EV_COUNT])(struct apply *) = {
@@ -455,6 +462,7 @@ static int dispatch(struct apply *a)
         [EV_DEFAULTS] = apply_new_defaults,
         [EV_NODE_POLICY] = apply_node_policy_acknowledged,
         [EV_QUORUM_OUTAGE] = apply_nothing,
+        [EV_BARRIER] = apply_barrier,
         [EV_FENCE_SEEN] = apply_fence_status_report,
         [EV_FENCE_PATHS] = apply_path_report,
         [EV_FENCE_REFUTED] = apply_false_power_off_report,

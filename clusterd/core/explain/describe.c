@@ -740,6 +740,7 @@ static bool describe_membership_event(const struct state *s, const struct event 
         [EV_NODE_LOST] = "is lost",
         [EV_NODE_ISOLATED] = "is unreachable; it has time to rejoin before it is fenced",
         [EV_NODE_POLICY] = "has applied the changed settings for a loss of quorum",
+        [EV_BARRIER] = "has confirmed that its cluster state is current",
         [EV_NODE_LEFT] = "left the cluster cleanly",
         [EV_NODE_DRAINED] = "is drained",
         [EV_SHUTDOWN_HOST_OFF] = "went down with the cluster",

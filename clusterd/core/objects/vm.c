@@ -571,6 +571,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, creation_key.digest), .level = CREATION_KEY_LEVEL},
     {MEMBER(vm, stop_wait.op), .level = STOP_WAIT_LEVEL},
     {MEMBER(vm, stop_wait.rounds), .level = STOP_WAIT_LEVEL},
+    {MEMBER(vm, stop.forced), .level = 11},
+    {MEMBER(vm, cut_off_on), .level = 11},
     {.codec = serialize_backup_results, .level = BACKUP_RESULTS_LEVEL},
     {MEMBER(vm, outage), .level = OUTAGES_LEVEL},
     {MEMBER(vm, check.boot.in_progress), .level = READY_LEVEL},
