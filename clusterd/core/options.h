@@ -168,7 +168,8 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
     X(on_split, 1, "recover|keep", 10,                                                                       \
       "with no_quorum=keep, for isolated nodes that still write to the witness; recover: fence them after "  \
       "rejoin_grace_ms; keep: only if all their VMs can restart elsewhere",                                  \
-      ASK_IF_CHANGED)
+      ASK_IF_CHANGED)                                                                                        \
+    X(api, 0, "no|yes", 11, "whether each node serves the HTTPS API on TCP port 5415", ASK_IF_CHANGED)
 
 /* X(field, level, help) for hours of the day; the field holds HOURS(), 0 for none. By default none. */
 #define OPTION_HOURS(X)                                                                                      \
