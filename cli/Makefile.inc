@@ -39,6 +39,7 @@ libcli_a_SOURCES = \
 	cli/cmd/replica.c \
 	cli/cmd/report.c \
 	cli/cmd/role.c \
+	cli/cmd/token.c \
 	cli/cmd/rule.c \
 	cli/cmd/seed.c \
 	cli/cmd/site.c \

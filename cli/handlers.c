@@ -13,7 +13,7 @@ const struct cli_handler *const cli_handlers[] = {
     cmd_load,       cmd_update,    cmd_vm_create,    cmd_vm_clone,   cmd_vm_disks,
     cmd_vm_devices, cmd_vm_screen, cmd_role,         cmd_report,     cmd_drill,
     cmd_commands,   cmd_vm_rename, cmd_vlan,         cmd_upload,     cmd_vm_device_settings,
-    NULL,
+    cmd_token,      NULL,
 };
 
 const struct cli_handler *cli_handler_find(const char *name)

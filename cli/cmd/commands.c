@@ -31,6 +31,7 @@ static const char *type_name(enum arg_type type)
     case ARG_ALERT: return "alert";
     case ARG_SITE: return "site";
     case ARG_ROLE: return "role";
+    case ARG_TOKEN: return "token";
     case ARG_NETWORK: return "network";
     case ARG_VMS: return "vms";
     case ARG_NODE: return "node";

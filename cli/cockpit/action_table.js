@@ -85,6 +85,7 @@ export const ACTIONS = {
             adjust: roleSettings},
         {command: "role remove", label: "Remove", danger: true},
     ],
+    token: [{command: "token remove", label: "Revoke", danger: true}],
     vms: [
         {command: "vm create", label: "Create VM", button: "Create", primary: true, needs: ["1"], omit: ["--list"],
             says: "Create a VM from a disk image or template, or install one from an ISO image.", adjust: newVm,

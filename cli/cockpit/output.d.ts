@@ -352,7 +352,7 @@ interface CommandDescription {
 }
 
 interface CommandError {
-    code: "usage" | "bad-input" | "not-found" | "refused" | "no-quorum" | "unreachable" | "denied" | "timed-out" | "failed" | "busy" | "corrupt" | "io-error" | "no-memory";
+    code: "usage" | "bad-input" | "not-found" | "refused" | "no-quorum" | "unreachable" | "denied" | "unauthenticated" | "timed-out" | "failed" | "busy" | "corrupt" | "io-error" | "no-memory";
     message: string;
     hint: string | null;
     /** The object that failed, in a list of errors. */
@@ -1742,6 +1742,26 @@ interface SupportReport {
     warning?: string;
 }
 
+interface Token {
+    name: string;
+    role: string;
+    /** If not null, the token controls only the power of these VMs. */
+    power: string[] | null;
+    created: string;
+    expires: string;
+    expired: boolean;
+}
+
+interface TokenAdded {
+    name: string;
+    /** The secret, which is shown only here. */
+    token: string;
+}
+
+interface TokenList {
+    tokens: Token[];
+}
+
 interface UnexpectedStop {
     time: string;
     node: string | null;
@@ -2328,6 +2348,9 @@ interface CallForDocument {
     (...words: ["site", "remove", ...string[]]): Promise<Printed<Removed>>;
     (...words: ["status", "--changes", ...string[]]): Promise<unknown>;
     (...words: ["status", "--watch", ...string[]]): Promise<unknown>;
+    (...words: ["token", "add", ...string[]]): Promise<Printed<TokenAdded>>;
+    (...words: ["token", "list", ...string[]]): Promise<Printed<TokenList>>;
+    (...words: ["token", "remove", ...string[]]): Promise<Printed<Removed>>;
     (...words: ["vm", "add", ...string[]]): Promise<Printed<VmOutcome>>;
     (...words: ["vm", "backup", ...string[]]): Promise<Printed<BackupMade>>;
     (...words: ["vm", "boot-order", ...string[]]): Promise<Printed<DefinitionChange>>;

@@ -1,8 +1,9 @@
-/* view_setup.js - #/setup: the nodes, fence devices, witness, host networks and roles. */
+/* view_setup.js - #/setup: the nodes, fence devices, witness, host networks, roles and tokens. */
 import {actions, offer, toolbar} from "./actions.js";
 import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
 import {listing, tab} from "./listing.js";
+import {when} from "./moments.js";
 import {counted, link, links, remark, size, state, stateOf} from "./parts.js";
 import {live} from "./state.js";
 
@@ -97,4 +98,18 @@ const roles = () => listing(/** @type {Listing<Role>} */ ({
     buttons: (role) => offer("role", named("role", role.name), role),
 }));
 
-export const setup = tab("setup", "Setup", () => [nodes(), fences(), witness(), networks(), roles()]);
+const tokens = () => listing(/** @type {Listing<Token>} */ ({
+    title: "Tokens", place: "tokens", rows: ROWS,
+    empty: "There are no tokens. An administrator creates one for a program with clusterctl token add.",
+    load: async () => (await call("token", "list")).tokens,
+    key: (token) => token.name,
+    columns: {
+        Name: (token) => token.name,
+        Role: (token) => token.role,
+        Expires: ({expires, expired}) => [when(expires), expired ? remark("expired") : null],
+        Limit: (token) => (token.power ? `power of ${token.power.join(", ")}` : ""),
+    },
+    buttons: (token) => offer("token", named("token", token.name), token),
+}));
+
+export const setup = tab("setup", "Setup", () => [nodes(), fences(), witness(), networks(), roles(), tokens()]);

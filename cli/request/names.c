@@ -29,6 +29,7 @@ static const struct source {
     [ARG_ALERT] = {"alert list", "alerts", "name", "alert"},
     [ARG_SITE] = {"site list", "sites", "name", "site"},
     [ARG_ROLE] = {"role list", "roles", "name", "role"},
+    [ARG_TOKEN] = {"token list", "tokens", "name", "token"},
     [ARG_NETWORK] = {"network list", "networks", "name", "network"},
     [ARG_OP] = {"ops list", "operations", "id", NULL},
     [ARG_RULE] = {"rule list", "rules", "id", NULL},

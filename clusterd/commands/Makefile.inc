@@ -8,6 +8,7 @@ libcommands_a_SOURCES = \
 	clusterd/commands/table_replica.c \
 	clusterd/commands/table_requests.c \
 	clusterd/commands/table_role.c \
+	clusterd/commands/table_token.c \
 	clusterd/commands/table_setup.c \
 	clusterd/commands/table_status.c \
 	clusterd/commands/table_storage.c \

@@ -44,6 +44,8 @@ extern const struct command metrics_commands[];
 
 /* table_role.c */
 extern const struct command role_commands[];
+/* table_token.c */
+extern const struct command token_commands[];
 
 /* table_setup.c */
 extern const struct command cluster_commands[];

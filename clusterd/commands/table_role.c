@@ -20,7 +20,8 @@ const struct command role_commands[] = {
              {.option = "replace", .key = "replace", .help = "replace the existing role with this name"}}},
     {.name = "role remove",
      .summary = "remove a role",
-     .details = "Its members lose their rights immediately. Operations that they have begun continue.",
+     .details = "Its members lose their rights immediately, and its tokens are revoked. Operations that they "
+                "have begun continue.",
      .arg = {{.word = "NAME", .type = ARG_ROLE, .key = "role", .needed = ALWAYS}}},
     {.name = NULL},
 };

@@ -256,9 +256,12 @@ int call_send_request(struct client **client, const char *command, struct json_o
 {
     struct json_object *request = json_object_new_object();
     int rc = ensure_client_is_connected(client, err);
-    const char *text;
+    const char *text, *token = getenv(IPC_TOKEN_VARIABLE);
     size_t len = 0;
 
+    if (token != NULL) { /* even an empty one, so that a script's mistake does not run it as root */
+        (void)json_object_object_add(request, "token", json_object_new_string(token));
+    }
     (void)json_object_object_add(request, "v", json_object_new_int(IPC_VERSION));
     (void)json_object_object_add(request, "command", json_object_new_string(command));
     (void)json_object_object_add(request, "args", args ? args : json_object_new_object());

@@ -10,15 +10,17 @@
 
 #include <errno.h>
 
-#define IPC_NAME        "clusterd"    /* libqb service, QB_IPC_SOCKET */
-#define IPC_LOOKERS     "clusterd"    /* the group whose members have the level view */
-#define IPC_VERSION     1             /* "v" of a request */
-#define IPC_MESSAGE_MAX (1024 * 1024) /* bytes of a request, header included */
-#define IPC_PIECE_MAX   (64 * 1024)   /* bytes of a piece, header included */
-#define IPC_ANSWER_MAX  (64 * 1024 * 1024)
-#define IPC_REQUEST_ID  1 /* header.id of a request */
-#define IPC_MORE_ID     3 /* header.id of an answer's piece that others follow */
-#define IPC_ANSWER_ID   2 /* header.id of an answer; header.error is 0, the JSON says what went wrong */
+#define IPC_NAME           "clusterd"       /* libqb service, QB_IPC_SOCKET */
+#define IPC_LOOKERS        "clusterd"       /* the group whose members have the level view */
+#define IPC_API_USER       "clusterd-api"   /* may connect, but has no rights without a token */
+#define IPC_TOKEN_VARIABLE "CLUSTERD_TOKEN" /* clients send its value as the "token" of each request */
+#define IPC_VERSION        1                /* "v" of a request */
+#define IPC_MESSAGE_MAX    (1024 * 1024)    /* bytes of a request, header included */
+#define IPC_PIECE_MAX      (64 * 1024)      /* bytes of a piece, header included */
+#define IPC_ANSWER_MAX     (64 * 1024 * 1024)
+#define IPC_REQUEST_ID     1 /* header.id of a request */
+#define IPC_MORE_ID        3 /* header.id of an answer's piece that others follow */
+#define IPC_ANSWER_ID      2 /* header.id of an answer; header.error is 0, the JSON says what went wrong */
 
 /* A client reconnects if its last request is older than IPC_REUSE_MS. So the daemon, when it runs out of
  * connections, can close those that have been idle for IPC_IDLE_MS without losing a request. */

@@ -21,7 +21,8 @@
     X(RC_NO_MEMORY, -10, "no-memory", 1)                                                                     \
     X(RC_IO, -11, "io-error", 1)                                                                             \
     X(RC_CORRUPT, -12, "corrupt", 1)                                                                         \
-    X(RC_BUSY, -13, "busy", 4)
+    X(RC_BUSY, -13, "busy", 4)                                                                               \
+    X(RC_UNAUTHENTICATED, -14, "unauthenticated", 7)
 
 enum rc {
 #define X(name, value, key, status) name = (value),

@@ -191,6 +191,7 @@ libcore_a_SOURCES = \
 	clusterd/core/state_find.c \
 	clusterd/core/role.c \
 	clusterd/core/role.h \
+	clusterd/core/token.c clusterd/core/token.h \
 	clusterd/core/state_key.c \
 	clusterd/core/state_query.c \
 	clusterd/core/storage_move/apply.c \

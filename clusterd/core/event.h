@@ -324,7 +324,10 @@
     /* G4: node; it changes nothing, and confirms that node's state (shell/consensus/barrier.h) */           \
     X(EV_BARRIER, "read-barrier", 'F', 11)                                                                   \
     /* node; text = a line NETWORK=MTU for each network of VMs (guest/mtu.h) */                              \
-    X(EV_NODE_MTUS, "node-mtus", 'F', 11)
+    X(EV_NODE_MTUS, "node-mtus", 'F', 11)                                                                    \
+    /* subject; text = the secret's hash; kv role power expires_ms; flag force: replace it */                \
+    X(EV_CMD_TOKEN_ADD, "token-add", 'C', 11)                                                                \
+    X(EV_CMD_TOKEN_REMOVE, "token-remove", 'C', 11) /* subject */
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

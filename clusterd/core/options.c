@@ -470,7 +470,7 @@ int options_set(struct options *o, unsigned level, const char *key, const char *
                               "list the options: clusterctl option list", &as, err);
 }
 
-static bool list_contains(const char *list, const char *name)
+bool list_contains(const char *list, const char *name)
 {
     char other[NAME_SIZE];
 

@@ -392,5 +392,6 @@ void option_text(const struct option_row *row, const void *base, char *out, size
 bool option_change_is_guarded(const struct option_row *row, const char *from, const char *to);
 /* The next name of a list, from *at on, which moves behind it; false: there is none. */
 bool list_next(const char **at, char name[NAME_SIZE]);
+bool list_contains(const char *list, const char *name);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/apply/apply.h"
+#include "core/token.h"
 
 struct role *state_role(const struct state *s, const char *name)
 {
@@ -114,6 +115,7 @@ int cmd_role_remove(struct apply *a)
         advise(a, "list the roles: clusterctl role list");
         return RC_NOT_FOUND;
     }
+    state_remove_tokens_of_role(a->s, r->name);
     list_drop((void **)a->s->role, a->s->roles--, r);
     free(r);
     return 0;

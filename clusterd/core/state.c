@@ -153,6 +153,9 @@ void state_free(struct state *s)
     for (unsigned i = 0; i < s->roles; i++) {
         free(s->role[i]);
     }
+    for (unsigned i = 0; i < s->tokens; i++) {
+        free(s->token[i]);
+    }
     for (unsigned i = 0; i < s->vlans; i++) {
         free(s->vlan[i]);
     }
@@ -163,6 +166,7 @@ void state_free(struct state *s)
     free(s->site);
     free(s->network);
     free(s->role);
+    free(s->token);
     free(s->vlan);
     free(s->vm);
     free(s->by_uuid);

@@ -1453,6 +1453,8 @@ struct state {
     unsigned networks;
     struct role **role; /* role.h; level 8 */
     unsigned roles;
+    struct token **token; /* token.h; level 11 */
+    unsigned tokens;
     struct vlan **vlan; /* network/vlan.h; level 9 */
     unsigned vlans;
     struct removed_vm removed[REMOVED_KEPT]; /* the oldest first; level 7 */

@@ -3,6 +3,8 @@ noinst_LIBRARIES += libservice.a
 libservice_a_SOURCES = \
 	clusterd/service/access.c clusterd/service/access.h clusterd/service/access_vms.c \
 	clusterd/service/address.c clusterd/service/address.h \
+	clusterd/service/access_power.c \
+	clusterd/service/caller.c clusterd/service/caller.h \
 	clusterd/service/definition_check.c clusterd/service/definition_check.h \
 	clusterd/service/directory.c clusterd/service/directory.h \
 	clusterd/service/handler.c clusterd/service/handler.h \
@@ -37,6 +39,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_ops.c \
 	clusterd/service/serve_plan.c \
 	clusterd/service/serve_role.c \
+	clusterd/service/serve_token.c \
 	clusterd/service/serve_replace.c \
 	clusterd/service/serve_config.c clusterd/service/serve_config.h \
 	clusterd/service/serve_room.c \

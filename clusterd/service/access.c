@@ -6,16 +6,6 @@
 
 #include "common/ipc.h"
 
-bool access_is_in_group(const struct call *c, const char *group)
-{
-    for (const char *const *own = c->ctx->groups; own != NULL && *own != NULL; own++) {
-        if (strcmp(*own, group) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void access_get_user(const struct call *c, char name[LOGIN_SIZE])
 {
     login_get_requester(c->ctx->by, strlen(c->ctx->by), name);
@@ -41,7 +31,7 @@ static bool role_covers_vm(const struct role *r, const char *vm)
     return r->vms[0] == '\0';
 }
 
-static bool role_allows(const struct role *r, enum access_level level, const char *vm)
+bool access_role_allows(const struct role *r, enum access_level level, const char *vm)
 {
     return access_level_includes(access_level_of_role(r), level) && (vm == NULL || role_covers_vm(r, vm));
 }
@@ -50,11 +40,14 @@ bool access_allows(const struct call *c, enum access_level level, const char *vm
 {
     const struct state *s = c->view.s;
 
-    if (c->ctx->uid == 0 || (level == ACCESS_VIEW && access_is_in_group(c, IPC_LOOKERS))) {
+    if (caller_is_root(c) || (level == ACCESS_VIEW && caller_is_in_group(c, IPC_LOOKERS))) {
         return true;
     }
+    if (level == ACCESS_ADMIN && caller_has_only_power(c)) {
+        return false;
+    }
     for (unsigned i = 0; i < s->roles; i++) {
-        if (access_is_in_group(c, s->role[i]->group) && role_allows(s->role[i], level, vm)) {
+        if (caller_has_role(c, s->role[i]) && access_role_allows(s->role[i], level, vm)) {
             return true;
         }
     }
@@ -70,7 +63,7 @@ static void suggest_role(struct call *c, enum access_level level, const char *vm
     for (unsigned i = 0; i < s->roles; i++) {
         const struct role *r = s->role[i];
 
-        if (access_level_of_role(r) == level && role_allows(r, level, vm)) {
+        if (access_level_of_role(r) == level && access_role_allows(r, level, vm)) {
             err_hint(c->err, "use sudo, or ask an administrator to add you to the group '%s' (role '%s')",
                      r->group, r->name);
             return;
@@ -89,10 +82,14 @@ int access_require(struct call *c, enum access_level level, const char *vm, cons
     if (access_allows(c, level, vm)) {
         return 0;
     }
-    access_get_user(c, user);
     if (vm != NULL) {
         (void)snprintf(scope, sizeof scope, vm[0] != '\0' ? " for VM '%s'" : " for all VMs%s", vm);
     }
+    if (c->token != NULL) {
+        return err_set(c->err, RC_DENIED, "role '%s' of token '%s' lacks the level %s%s%s", c->token->role,
+                       c->token->name, access_level_word(level), scope, detail);
+    }
+    access_get_user(c, user);
     (void)err_set(c->err, RC_DENIED, "user '%s' has no role with the level %s%s%s", user,
                   access_level_word(level), scope, detail);
     suggest_role(c, level, vm);

@@ -5,8 +5,7 @@
 #ifndef CLUSTERD_SERVICE_ACCESS_H
 #define CLUSTERD_SERVICE_ACCESS_H
 
-#include "core/role.h"
-#include "service/handler.h"
+#include "service/caller.h"
 #include "service/login.h"
 
 #define ACCESS_ALL_VMS "" /* in place of a VM's name */
@@ -14,7 +13,7 @@
 extern const struct handler role_handlers[]; /* serve_role.c */
 
 enum access_level access_level_of_role(const struct role *r);
-bool access_is_in_group(const struct call *c, const char *group);
+bool access_role_allows(const struct role *r, enum access_level level, const char *vm);
 /* Whether the client has the level for this VM or, if `vm` is NULL, for at least some VMs. */
 bool access_allows(const struct call *c, enum access_level level, const char *vm);
 /* Returns 0 if access_allows(). Otherwise returns RC_DENIED, and appends `detail` to the error's message. */
@@ -27,5 +26,7 @@ enum access_level access_needed_level(const struct call *c, const struct command
 /* The two checks of a request: before its arguments are validated, and afterwards (access_vms.c). */
 int access_check_level(struct call *c);
 int access_check_vms(struct call *c);
+/* Replaces both, and validates the arguments, if caller_has_only_power(). */
+int access_check_power(struct call *c);
 
 #endif

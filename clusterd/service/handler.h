@@ -14,9 +14,10 @@
 struct call {
     struct request_ctx *ctx;
     const struct command *command;
-    uint64_t request;         /* its number */
-    struct json_object *args; /* validated */
-    uint64_t creation;        /* the operation whose worker has sent the request, or 0 */
+    uint64_t request;          /* its number */
+    struct json_object *args;  /* validated */
+    uint64_t creation;         /* the operation whose worker has sent the request, or 0 */
+    const struct token *token; /* the caller's, or NULL; not valid after the handler has returned */
     struct view view;
     struct event event; /* of a command; what a handler fills goes to the shell */
     struct err *err;
@@ -41,7 +42,7 @@ extern const struct handler cluster_handlers[], node_handlers[], vm_handlers[], 
     storage_handlers[], metrics_handlers[], alert_handlers[], witness_handlers[], site_handlers[],
     explain_handlers[], load_handlers[], update_handlers[], new_disks_handlers[], replace_handlers[],
     disk_handlers[], backup_handlers[], shutdown_handlers[], room_handlers[];
-extern const struct handler console_handlers[];
+extern const struct handler console_handlers[], token_handlers[];
 extern const struct handler *const handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */
 const struct handler *handler_find(const char *name);

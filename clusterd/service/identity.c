@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <glib.h>
 #include <grp.h>
+#include <pwd.h>
 
 #include "common/clock.h"
 #include "common/ipc.h"
@@ -12,16 +13,19 @@
 struct identity {
     struct directory *directory;
     gid_t lookers;                     /* 0: that group does not exist */
+    uid_t api_user;                    /* 0: that user does not exist */
     const char *groups[ROLES_MAX + 2]; /* of the last client; they point into the state */
 };
 
 struct identity *identity_new(void)
 {
     const struct group *lookers = getgrnam(IPC_LOOKERS);
+    const struct passwd *api_user = getpwnam(IPC_API_USER);
     struct identity *id = g_new0(struct identity, 1);
 
     id->directory = directory_new();
     id->lookers = lookers != NULL ? lookers->gr_gid : 0;
+    id->api_user = api_user != NULL ? api_user->pw_uid : 0;
     return id;
 }
 
@@ -83,9 +87,14 @@ static bool find_user(struct identity *id, uid_t uid, char name[LOGIN_SIZE])
 
 int identity_admit(struct identity *id, const struct shell *sh, const struct ipc_peer *peer)
 {
-    bool awaited = find_groups(id, sh, peer), is_member = id->groups[0] != NULL;
+    bool awaited, is_member;
     char name[LOGIN_SIZE];
 
+    if (peer->uid == id->api_user && sh != NULL) {
+        return 0;
+    }
+    awaited = find_groups(id, sh, peer);
+    is_member = id->groups[0] != NULL;
     if ((is_member && find_user(id, peer->uid, name)) || awaited) {
         return -EAGAIN;
     }
@@ -103,8 +112,10 @@ void identity_fill_context(struct identity *id, const struct ipc_peer *peer, con
     ctx->uid = peer->uid;
     ctx->groups = NULL;
     if (peer->uid != 0) {
-        (void)find_groups(id, ctx->shell, peer);
         (void)find_user(id, peer->uid, name);
+    }
+    if (peer->uid != 0 && peer->uid != id->api_user) {
+        (void)find_groups(id, ctx->shell, peer);
         ctx->groups = id->groups;
     }
     (void)g_snprintf(ctx->by, sizeof ctx->by, "%s@%s", peer->uid == 0 ? peer->login : name, node);

@@ -7,7 +7,7 @@
 
 struct identity;
 
-/* Blocks while it looks up the group IPC_LOOKERS, so call it before the main loop runs. */
+/* Blocks while it looks up IPC_LOOKERS and IPC_API_USER, so call it before the main loop runs. */
 struct identity *identity_new(void);
 void identity_free(struct identity *id);
 /* Implements ipc_config.admit. `sh` is NULL until the daemon has read the cluster's state. */

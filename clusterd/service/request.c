@@ -211,6 +211,18 @@ static int submit_command_event_to_shell(struct call *c, uint64_t request_id)
     return 0;
 }
 
+static int check_rights_and_arguments(struct call *c)
+{
+    int rc;
+
+    if (caller_has_only_power(c)) {
+        return access_check_power(c);
+    }
+    rc = access_check_level(c);
+    rc = rc != 0 ? rc : request_check(c);
+    return rc != 0 ? rc : access_check_vms(c);
+}
+
 static int dispatch_request(struct call *c, struct json_object *request, uint64_t request_id,
                             struct json_object **result)
 {
@@ -226,9 +238,8 @@ static int dispatch_request(struct call *c, struct json_object *request, uint64_
     }
     c->args = args ? json_object_get(args) : json_object_new_object();
     take_creation_argument(c);
-    rc = access_check_level(c);
-    rc = rc != 0 ? rc : request_check(c);
-    rc = rc != 0 ? rc : access_check_vms(c);
+    rc = check_rights_and_arguments(c);
+    rc = rc != 0 ? rc : caller_check_quorum(c);
     if (rc != 0) {
         return rc;
     }
@@ -255,9 +266,10 @@ int request_handle(struct request_ctx *ctx, struct json_object *request, uint64_
 
     *answer = NULL;
     view_init(&c.view, ctx->shell);
+    rc = caller_identify(&c, request);
     c.view.read_only = !access_allows(&c, ACCESS_ADMIN, NULL);
     event_init(&c.event, EV_NONE);
-    rc = dispatch_request(&c, request, request_id, &result);
+    rc = rc != 0 ? rc : dispatch_request(&c, request, request_id, &result);
     event_fini(&c.event);
     json_object_put(c.args);
     json_object_put(c.adapted);

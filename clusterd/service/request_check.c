@@ -267,6 +267,7 @@ static int check_arg(struct call *c, const struct command_arg *a, struct json_ob
     case ARG_ALERT:
     case ARG_SITE:
     case ARG_ROLE:
+    case ARG_TOKEN:
     case ARG_NETWORK:
         return check_arg_is_valid_name(c, a, o);
     case ARG_VMS:

@@ -40,13 +40,13 @@ static int handle_role_mine(struct call *c, struct json_object **result)
     struct json_object *grants = json_object_new_array();
     char user[LOGIN_SIZE];
 
-    if (c->ctx->uid == 0 || access_is_in_group(c, IPC_LOOKERS)) {
-        append_grant(grants, NULL, c->ctx->uid == 0 ? ACCESS_ADMIN : ACCESS_VIEW);
+    if (caller_is_root(c) || caller_is_in_group(c, IPC_LOOKERS)) {
+        append_grant(grants, NULL, caller_is_root(c) ? ACCESS_ADMIN : ACCESS_VIEW);
     }
     for (unsigned i = 0; i < c->view.s->roles; i++) {
         const struct role *r = c->view.s->role[i];
 
-        if (access_is_in_group(c, r->group)) {
+        if (caller_has_role(c, r)) {
             append_grant(grants, r, access_level_of_role(r));
         }
     }

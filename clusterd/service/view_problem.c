@@ -428,6 +428,7 @@ struct problems *view_problems(const struct view *v)
     report_duplicate_host_uuids(v, list);
     view_report_fence_problems(v, list);
     view_alert_problems(v, list);
+    view_token_problems(v, list);
     view_replica_problems(v, list);
     view_report_network_problems(v, list);
     view_add_cluster_address_problem(v, list);

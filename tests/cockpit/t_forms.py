@@ -26,6 +26,7 @@ NOT_ON_THE_PAGE = {
     "node add": "its host must then be set up in a shell; Add node runs `cluster join`, which does both",
     "quorum force": "a click must not be able to split the cluster; docs/troubleshooting.md has the procedure",
     "config apply": "it is for configurations that are kept in files",
+    "token add": "its secret goes into a program's configuration",
     "vm reclaim": "it applies to one rare problem, whose hint is its button",
     "config diff": "it changes nothing",
     "config export": "it changes nothing",

@@ -12,6 +12,7 @@
 #include "core/network/vlan.h"
 #include "core/vm/rename.h"
 #include "core/role.h"
+#include "core/token.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
 #include "core/vm/backup.h"
@@ -169,6 +170,8 @@ int apply_command(struct apply *a)
         [EV_CMD_NETWORK_REMOVE] = cmd_network_remove,
         [EV_CMD_ROLE_ADD] = cmd_role_add,
         [EV_CMD_ROLE_REMOVE] = cmd_role_remove,
+        [EV_CMD_TOKEN_ADD] = cmd_token_add,
+        [EV_CMD_TOKEN_REMOVE] = cmd_token_remove,
         [EV_CMD_VM_RENAME] = apply_vm_rename,
         [EV_CMD_VLAN_ADD] = cmd_vlan_add,
         [EV_CMD_VLAN_REMOVE] = cmd_vlan_remove,

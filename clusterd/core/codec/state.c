@@ -9,6 +9,7 @@
 #include "core/codec/codec.h"
 #include "core/network/vlan.h"
 #include "core/role.h"
+#include "core/token.h"
 #include "core/vm/processor.h"
 
 #include <stdlib.h>
@@ -98,6 +99,12 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
         buf_u32(b, s->vlans);
         for (unsigned i = 0; i < s->vlans; i++) {
             c_fields(&c, &vlan_type, s->vlan[i]);
+        }
+    }
+    if (c.level >= TOKEN_LEVEL) {
+        buf_u32(b, s->tokens);
+        for (unsigned i = 0; i < s->tokens; i++) {
+            c_fields(&c, &token_type, s->token[i]);
         }
     }
     digest_piece(b, digest);
@@ -335,6 +342,21 @@ static void read_vlans(struct state *s, struct codec *c)
     }
 }
 
+static void read_tokens(struct state *s, struct codec *c)
+{
+    unsigned n = c->level >= TOKEN_LEVEL ? read_count(c->r) : 0;
+
+    for (unsigned i = 0; i < n && !c->r->bad; i++) {
+        struct token *t = read_object(c, &token_type, sizeof *t);
+
+        if (c->r->bad || s->tokens == TOKENS_MAX || state_token(s, t->name) != NULL ||
+            state_add_token(s, t) != 0) {
+            free(t);
+            c->r->bad = true;
+        }
+    }
+}
+
 static void read_processors(struct state *s, struct codec *c)
 {
     unsigned n = LEGACY_BELOW(c, 6) ? 0 : read_count(c->r);
@@ -386,6 +408,7 @@ struct state *state_decode(const void *data, size_t len, struct err *err)
         read_networks(s, &c);
         read_roles(s, &c);
         read_vlans(s, &c);
+        read_tokens(s, &c);
         state_account(s);
     }
     if (!rd_done(&r)) {

@@ -293,7 +293,7 @@ static bool describe_internal_command(const struct state *s, const struct event 
 /* Spells a command as it is typed. */
 static void describe_command(const struct state *s, const struct event *e, char *out, size_t size)
 {
-    bool replaces = e->kind == EV_CMD_FENCE_ADD || e->kind == EV_CMD_ROLE_ADD;
+    bool replaces = e->kind == EV_CMD_FENCE_ADD || e->kind == EV_CMD_ROLE_ADD || e->kind == EV_CMD_TOKEN_ADD;
     const char *how = (e->flags & EVF_SAVE) != 0    ? " --save"
                       : (e->flags & EVF_SLEEP) != 0 ? " to save power"
                       : (e->flags & EVF_FORCE) == 0 ? ""

@@ -32,6 +32,7 @@ enum arg_type {
     ARG_ALERT,
     ARG_SITE,
     ARG_ROLE,
+    ARG_TOKEN,
     ARG_NETWORK,
     ARG_VMS,      /* one or more VM names */
     ARG_NODE,     /* the name of a cluster node */

@@ -5,6 +5,7 @@
 #include "core/network/network.h"
 #include "core/network/vlan.h"
 #include "core/role.h"
+#include "core/token.h"
 #include "core/vm/processor.h"
 
 /* ---- fields that are lists ---- */
@@ -351,6 +352,20 @@ static const struct field role_fields[] = {
              .help = "with the level operate: only the VMs whose names match, such as 'web*,db1' (default: all)"}},
 };
 const struct object_type role_type = {"role add", role_fields, sizeof role_fields / sizeof role_fields[0]};
+
+static const struct field token_fields[] = {
+    {MEMBER(token, name), .use = IN_JSON, .name = "name"},
+    {MEMBER(token, role), .use = IN_EVENT | IN_JSON,
+     .arg = {.option = "role", .value = "ROLE", .type = ARG_ROLE, .key = "role", .needed = ALWAYS,
+             .help = "the role whose rights the token has"}},
+    {MEMBER(token, power), .use = IN_EVENT | IN_JSON, .min = 1, .max = TOKEN_POWER_SIZE - 1,
+     .arg = {.option = "power", .value = "VM,…", .type = ARG_TEXT, .many = true, .key = "power",
+             .help = "allow only starting, stopping and powering off these VMs, as a guest cluster's fencing needs"}},
+    {MEMBER(token, hash)},
+    {MEMBER(token, created_ms), .use = IN_JSON, .name = "created", .arg = {.type = ARG_TIME}},
+    {MEMBER(token, expires_ms), .use = IN_JSON, .name = "expires", .arg = {.type = ARG_TIME}},
+};
+const struct object_type token_type = {"token add", token_fields, sizeof token_fields / sizeof token_fields[0]};
 
 /* The IN_JSON fields appear in `node show`. */
 static const struct field node_fields[] = {
