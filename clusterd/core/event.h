@@ -323,6 +323,9 @@
     X(EV_GUEST_FAILURE, "guest-failure", 'F', 11)                                                            \
     /* G4: node; it changes nothing, and confirms that node's state (shell/consensus/barrier.h) */           \
     X(EV_BARRIER, "read-barrier", 'F', 11)                                                                   \
+    /* node, subject; index = applied when the measurement began; kv snapshots, disk = TARGET=MIB for each   \
+     */                                                                                                      \
+    X(EV_VM_SIZE, "vm-size", 'F', 11)                                                                        \
     /* node; text = a line NETWORK=MTU for each network of VMs (guest/mtu.h) */                              \
     X(EV_NODE_MTUS, "node-mtus", 'F', 11)                                                                    \
     /* subject; text = the secret's hash; kv role power expires_ms; flag force: replace it */                \
@@ -368,7 +371,8 @@ enum event_kind {
 /* Level 11. */
 #define EVF_UNENCRYPTED 32768u /* OP_LEAVE, OP_ARRIVE: --unencrypted */
 #define EVF_PATIENT     65536u /* JOB_STOP: a guest that is still writing is not forced off (op/stop_wait.h) */
-#define EVF_REPAIR      131072u /* JOB_KEY: the key is registered, but not on all paths (D20) */
+#define EVF_OWNER       (1u << 24) /* a command, OP_CREATE: made with the level own, so quotas apply */
+#define EVF_REPAIR      131072u    /* JOB_KEY: the key is registered, but not on all paths (D20) */
 
 /* What is known of one VM on one node (C3). Only OBS_ABSENT frees a claim. */
 enum obs_state {

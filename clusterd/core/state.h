@@ -745,6 +745,18 @@ struct vm_luns {
     struct lun_loss loss;
 };
 
+/* What counts against the quotas of a role (quota.h). Level 11. */
+struct resources {
+    uint64_t memory_mib, cpus, disk_mib;
+};
+struct vm_size {
+    uint64_t disk_mib; /* the virtual size of its disks; an estimate until a node has measured it */
+    uint32_t snapshots;
+    uint64_t measured;     /* a hash of the disks that were measured; 0: they have changed since */
+    uint64_t changed;      /* measurements that began before this entry are out of date */
+    char disks[TEXT_SIZE]; /* in MiB, as many as fit: "vda=20480,vdb=1024" */
+};
+
 /* D10: a VM that was removed may be added again with older disks. */
 #define REMOVED_KEPT 64
 struct removed_vm {
@@ -858,6 +870,7 @@ struct vm {
     uint32_t lost_from;        /* the node that the VM went down with, until it returns; 0: none */
     uint64_t left_by_failback; /* the last failback that could not return it */
     struct vm_shutdown shutdown;
+    struct vm_size size;
     struct vm_room room;
     struct vm_luns luns;
     struct creation_key creation_key;
@@ -1172,6 +1185,7 @@ struct op {
     uint32_t stood_ms;         /* for so long its VM has stood still */
     int64_t at_ms;             /* wall clock until which it stays queued; 0: it began at once; level 7 */
     int64_t until_ms;          /* drain: wall clock at which the node is resumed; 0: never; level 8 */
+    struct resources adds;     /* OP_CREATE: what counts against quotas until its commit; level 11 */
     struct disk_change change; /* level 8 */
     char order[16];            /* OP_CREATE: the ID of its files on its node (common/creation.h) */
     struct creation_key creation_key;

@@ -67,6 +67,11 @@ void serialize_op(struct codec *c, struct op *o)
         C_STR(c, o->creation_key.id);
         C_STR(c, o->creation_key.digest);
     }
+    if (o->kind == OP_CREATE && c->level >= 11) {
+        serialize_u64(c, &o->adds.memory_mib);
+        serialize_u64(c, &o->adds.cpus);
+        serialize_u64(c, &o->adds.disk_mib);
+    }
     if (o->kind == OP_DISK_CHANGE) {
         serialize_disk_change(c, &o->change);
     }
