@@ -36,6 +36,12 @@ def minimal_image() -> pathlib.Path:
                   f"--include=systemd-sysv,udev,{PACKAGE},busybox,e2fsprogs")
 
 
+def bootstrap(root: pathlib.Path, *options: str, deadline_s: int = 900) -> None:
+    """Installs Debian 12 in the new directory ROOT. OPTIONS are for mmdebstrap."""
+    run("mmdebstrap", "--mode=root", "--quiet", *options, "--dpkgopt=force-unsafe-io", "bookworm", root,
+        prefix=OWN_NAMESPACES, deadline_s=deadline_s)
+
+
 def _build(target: pathlib.Path, *options: str) -> pathlib.Path:
     target.parent.mkdir(parents=True, exist_ok=True)
     with locked(target.parent), tempfile.TemporaryDirectory(dir=target.parent) as work:
@@ -43,8 +49,7 @@ def _build(target: pathlib.Path, *options: str) -> pathlib.Path:
             new = pathlib.Path(work, "new")
             root = new / "root"
             new.mkdir()
-            run("mmdebstrap", "--mode=root", "--quiet", *options, "--dpkgopt=force-unsafe-io", "bookworm", root,
-                prefix=OWN_NAMESPACES, deadline_s=900)
+            bootstrap(root, *options)
             (root / "etc/systemd/system/shell.service").write_text(SHELL_UNIT, encoding="ascii")
             (root / "etc/fstab").write_text("/dev/vda / ext4 defaults 0 0\n", encoding="ascii")
             run("chroot", root, "systemctl", "enable", "shell", "systemd-networkd")
