@@ -277,6 +277,10 @@
       "One line for each VM: its UUID, a space, and its check, such as tcp:5432.")                            \
     X(booting, OCF_BOOLEAN, "0", false, false, "the checked VMs are booting",                                 \
       "If set, the checks action waits only briefly for a connection, because it is repeated soon.")          \
+    X(hook, OCF_STRING, "", false, false, "program to run in the guest",                                      \
+      "The program that the hook action runs, and its arguments, separated by spaces.")                       \
+    X(hook_ms, OCF_INTEGER, "60000", false, false, "timeout of that program",                                 \
+      "Time for which the hook action waits for the program to exit, in milliseconds.")                       \
     X(domain, OCF_STRING, NULL, false, false, "name or UUID of a libvirt domain",                             \
       "Name or UUID of the domain whose XML the dump action prints.")                                         \
     X(change, OCF_STRING, "", false, false, "the change to make to the VM's disks",                           \
@@ -580,6 +584,9 @@ struct result_row {
     X(reachable, .to = TO_LUNS)                                                                              \
     X(unreachable, .to = TO_LUNS)                                                                            \
     X(absent, .to = TO_LUNS)                                                                                 \
+    /* Results of `hook`: a hook_outcome_key(), and what has gone wrong. */                                  \
+    X(hook_outcome, .to = TO_SHELL)                                                                          \
+    X(hook_failure, .to = TO_SHELL)                                                                          \
     /* Results of `host certificates`. */                                                                    \
     X(serials, .to = TO_SHELL)                                                                               \
     X(trouble, .to = TO_SHELL)                                                                               \

@@ -10,6 +10,25 @@
 #define APP_CHECK_FORMS "tcp:[ADDRESS:]PORT, http:[ADDRESS:]PORT[/PATH] or agent:PROGRAM [ARGUMENT...]"
 #define APP_CHECK_MS    5000 /* timeout of one check of the application */
 
+/* The VM setting `hook` names its program like such a check. */
+#define HOOK_FORMS "agent:PROGRAM [ARGUMENT...]"
+
+/* How a call of a hook has ended. */
+enum hook_outcome {
+    HOOK_PASSED,
+    HOOK_FAILED,      /* the program has started, and has not succeeded in time */
+    HOOK_NOT_STARTED, /* it has certainly not run */
+    HOOK_UNKNOWN,     /* it may have started */
+    HOOK_OUTCOMES
+};
+
+static inline const char *hook_outcome_key(enum hook_outcome outcome)
+{
+    static const char *const keys[HOOK_OUTCOMES] = {"passed", "failed", "not-started", "unknown"};
+
+    return keys[outcome];
+}
+
 enum app_check_kind { APP_CHECK_TCP, APP_CHECK_HTTP, APP_CHECK_AGENT };
 
 struct app_check {

@@ -6,7 +6,7 @@
 
 #include "common/name.h"
 
-#define BARE_KINDS_SIZE 64  /* kept free in a list, so that every kind fits without a detail */
+#define BARE_KINDS_SIZE 80  /* kept free in a list, so that every kind fits without a detail */
 #define SETTING_MAX     255 /* characters of a VM setting */
 
 static const struct {
@@ -27,6 +27,8 @@ static const struct {
     [SHORTCOMING_NOT_FROZEN] = {"not-frozen", false,
                                 "it is only crash-consistent, because the freeze failed: ", "",
                                 "check the guest agent and its freeze hook, and back up again"},
+    [SHORTCOMING_HOOK_FAILED] = {"hook-failed", false, "the guest was not prepared for it: ", "",
+                                 "repair the VM's hook, and back up again"},
 };
 
 __attribute__((format(printf, 3, 4))) static void append(char text[SHORTCOMINGS_SIZE], const char *separator,

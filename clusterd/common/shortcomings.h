@@ -12,13 +12,14 @@
 
 #define SHORTCOMINGS_LEVEL 11
 #define SHORTCOMINGS_SIZE  512 /* a list, or a text about it, with its NUL */
-#define SHORTCOMING_FORMS  "omitted-disk[:DISK], unencrypted[:DISK], same-volume, not-frozen"
+#define SHORTCOMING_FORMS  "omitted-disk[:DISK], unencrypted[:DISK], same-volume, not-frozen, hook-failed"
 
 enum shortcoming_kind {
     SHORTCOMING_OMITTED_DISK, /* the detail is the disk's target */
     SHORTCOMING_UNENCRYPTED,  /* a plain copy of an encrypted disk; the detail is its target */
     SHORTCOMING_SAME_VOLUME,  /* the backup is on the file system of one of the VM's disks */
     SHORTCOMING_NOT_FROZEN,   /* the detail is why the freeze failed */
+    SHORTCOMING_HOOK_FAILED,  /* the detail is why the guest did not prepare for the backup */
     SHORTCOMING_KINDS
 };
 

@@ -126,7 +126,8 @@ enum deadline_kind {
     DL_RELEASE_RETRY, /* id = node, n = tries: pause before the next attempt at that release */
     DL_SHUTDOWN,      /* id = 0 for the deadline of a cluster shutdown, or 1 for a wait; n = shutdown.since */
     DL_DEFAULTS,      /* id = n = 0: announced defaults may be due (K1); its entry only advances the clock */
-    DL_REBOOT         /* id = hash of the VM's name, n = node: the VM no longer waits for that host (L3) */
+    DL_REBOOT,        /* id = hash of the VM's name, n = node: the VM no longer waits for that host (L3) */
+    DL_HOOK           /* id = hash of the VM's name, n = hook.since: a step of its hook is overdue (G5) */
 };
 struct deadline {
     enum deadline_kind kind;

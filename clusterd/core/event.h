@@ -326,6 +326,12 @@
     /* node, subject; index = applied when the measurement began; kv snapshots, disk = TARGET=MIB for each   \
      */                                                                                                      \
     X(EV_VM_SIZE, "vm-size", 'F', 11)                                                                        \
+    /* G5: subject; id = the operation that `before` is called for, num = enum hook_work */                  \
+    X(EV_HOOK_CALL, "hook-call", 'D', 11)                                                                    \
+    /* G5: node, subject; id = hook.since, num = enum hook_outcome; text = why it has failed */              \
+    X(EV_HOOK_RESULT, "hook-result", 'F', 11)                                                                \
+    /* G5: subject; id = a number that the backup has chosen; kv captured: `after` is due, not `before` */   \
+    X(EV_CMD_BACKUP_HOOK, "backup-hook", 'C', 11)                                                            \
     /* node; text = a line NETWORK=MTU for each network of VMs (guest/mtu.h) */                              \
     X(EV_NODE_MTUS, "node-mtus", 'F', 11)                                                                    \
     /* subject; text = the secret's hash; kv role power expires_ms; flag force: replace it */                \
@@ -369,10 +375,11 @@ enum event_kind {
 #define EVF_IGNORE_UPLINK 8192u  /* a migration, drain or failback may take VMs off their network */
 #define EVF_AFTER_CRASH   16384u /* EV_CMD_NODE_RESUME: the VMs that went down with the node return too */
 /* Level 11. */
-#define EVF_UNENCRYPTED 32768u /* OP_LEAVE, OP_ARRIVE: --unencrypted */
-#define EVF_PATIENT     65536u /* JOB_STOP: a guest that is still writing is not forced off (op/stop_wait.h) */
-#define EVF_OWNER       (1u << 24) /* a command, OP_CREATE: made with the level own, so quotas apply */
-#define EVF_REPAIR      131072u    /* JOB_KEY: the key is registered, but not on all paths (D20) */
+#define EVF_UNENCRYPTED   32768u /* OP_LEAVE, OP_ARRIVE: --unencrypted */
+#define EVF_PATIENT       65536u /* JOB_STOP: a guest that is still writing is not forced off (op/stop_wait.h) */
+#define EVF_OWNER         (1u << 24) /* a command, OP_CREATE: made with the level own, so quotas apply */
+#define EVF_REPAIR        131072u    /* JOB_KEY: the key is registered, but not on all paths (D20) */
+#define EVF_OVERRIDE_HOOK 1048576u   /* --force: no hook refuses the operation or its parts (G5) */
 
 /* What is known of one VM on one node (C3). Only OBS_ABSENT frees a claim. */
 enum obs_state {

@@ -61,6 +61,18 @@ static int validate_app_check(const char *key, const char *value, struct err *er
     return RC_USAGE;
 }
 
+static int validate_hook(const char *key, const char *value, struct err *err)
+{
+    struct app_check parsed;
+
+    if (app_check_parse_setting(value, &parsed) && parsed.kind == APP_CHECK_AGENT) {
+        return 0;
+    }
+    (void)err_set(err, RC_USAGE, "invalid value '%.200s' for %s: expected " HOOK_FORMS, value, key);
+    err_hint(err, "example: agent:/usr/local/sbin/cluster-hook");
+    return RC_USAGE;
+}
+
 static int validate_backup_schedule(const char *key, const char *value, struct err *err)
 {
     struct backup_schedule parsed;

@@ -216,6 +216,7 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
     X(check_grace_ms, 120000, 0, 86400000, 7,                                                                \
       "time after a start or migration in which failures of the application check are ignored, in "          \
       "milliseconds")                                                                                        \
+    X(hook_timeout_ms, 60000, 1000, 1800000, 11, "timeout for each call of the hook, in milliseconds")       \
     X(backup_keep, BACKUP_KEEP_DEFAULT, 1, 255, 8, "number of recovery points to keep in backup_to",         \
       ASK_IF_LOWERED)                                                                                        \
     X(backup_keep_weekly, 0, 0, 254, 9, "number of earlier weeks whose last recovery point is also kept",    \
@@ -265,6 +266,10 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
       "whether the guest agent freezes the guest's file systems for backups, snapshots, clones and "         \
       "replicas; auto: unless the guest runs Windows",                                                       \
       ASK_IF_CHANGED)                                                                                        \
+    X(on_hook_failed, 0, "continue|refuse", 11,                                                              \
+      "action when the hook fails before a migration, stop or backup: continue with a warning, or refuse "   \
+      "that work unless it has --force",                                                                     \
+      ASK_IF_CHANGED)                                                                                        \
     X(displace, 1, "no|yes", 10, "whether the VM may be shut down to make room for a VM of higher priority", \
       ASK_IF_CHANGED)
 
@@ -283,6 +288,10 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
       "directory for the VM's backups, which must be mounted on every node; default: use the cluster "       \
       "option",                                                                                              \
       ASK_IF_REPLACED)                                                                                       \
+    X(hook, 11, validate_hook,                                                                               \
+      "program in the guest that is called before and after a migration, stop or backup: " HOOK_FORMS        \
+      ", or none",                                                                                           \
+      ASK_IF_REPLACED)                                                                                       \
     X(tags, 9, validate_tags, "labels for selecting VMs with --tag: NAME[,NAME], or none")                   \
     X(notes, 9, validate_notes, "a line of free text about the VM, or none")                                 \
     X(accept_shortcomings, SHORTCOMINGS_LEVEL, validate_shortcomings,                                        \
@@ -290,6 +299,7 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
       "problems: " SHORTCOMING_FORMS ", or none",                                                            \
       ASK_IF_CHANGED)
 
+enum on_hook_failed { HOOK_CONTINUE, HOOK_REFUSE };
 enum freeze_setting { FREEZE_NO, FREEZE_AUTO, FREEZE_YES };
 /* Below this feature level, FREEZE_AUTO is written "yes". */
 #define FREEZE_AUTO_LEVEL 11

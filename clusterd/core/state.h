@@ -560,6 +560,28 @@ struct vm_check {
     struct vm_boot boot;
 };
 
+/* G5: the calls of a VM's hook for one piece of planned work (guest/hook.h). */
+#define HOOK_LEVEL        11
+#define HOOK_FAILURE_SIZE 256
+enum hook_step { HOOK_IDLE, HOOK_BEFORE, HOOK_PREPARED, HOOK_AFTER, HOOK_STEPS };
+enum hook_work { HOOK_MIGRATE, HOOK_STOP, HOOK_BACKUP, HOOK_WORKS };
+struct vm_hook {
+    uint32_t step;                   /* enum hook_step */
+    uint32_t work;                   /* enum hook_work */
+    uint64_t since;                  /* the entry that began the step */
+    uint64_t serves;                 /* the operation, or the number that a backup has chosen */
+    uint64_t session;                /* of the only clusterd that may call `before` */
+    bool owes_after;                 /* `before` may have run */
+    bool overdue;                    /* `after` could not be called so far, and nothing waits for it */
+    char program[OPTION_TEXT_SIZE];  /* the setting when `before` was called */
+    char failure[HOOK_FAILURE_SIZE]; /* of the last call; empty: none */
+    /* Of the last operation that the hook has refused, until it is called again. */
+    int64_t refused_ms;  /* wall clock; 0: there is none */
+    uint64_t refused_in; /* that operation's parent */
+};
+/* What an operation knows of its VM's hook. OP_HOOK_DONE: it has passed or failed, or was left out. */
+enum op_hook { OP_HOOK_NOT_CALLED, OP_HOOK_AWAITED, OP_HOOK_DONE, OP_HOOK_STATES };
+
 /* Whether the guest of a VM that runs is up, as far as anybody outside can tell. */
 enum guest_state {
     GUEST_UNKNOWN, /* it has no agent, or that has not spoken since the start */
@@ -614,6 +636,7 @@ struct backup_request {
     char warning[TEXT_SIZE];              /* level 9 */
     bool by_operator;                     /* the user has only the role level `operate`; level 9 */
     char shortcomings[SHORTCOMINGS_SIZE]; /* level 11 */
+    bool overrides_hook;                  /* level 11 */
 };
 
 enum backup_origin { BACKUP_SCHEDULED, BACKUP_REQUESTED, BACKUP_LOCAL, BACKUP_ORIGINS };
@@ -851,6 +874,7 @@ struct vm {
         reserved; /* S8: a bit for each of `disk` that is <shareable/>; that also has reservations */
     struct vm_turn turn;
     struct vm_check check;
+    struct vm_hook hook;
     uint32_t check_avoids; /* on_check_failed=move: its next start avoids this node */
     struct vm_readiness readiness;
     /* Level 8. */
@@ -1187,7 +1211,9 @@ struct op {
     int64_t until_ms;          /* drain: wall clock at which the node is resumed; 0: never; level 8 */
     struct resources adds;     /* OP_CREATE: what counts against quotas until its commit; level 11 */
     struct disk_change change; /* level 8 */
-    char order[16];            /* OP_CREATE: the ID of its files on its node (common/creation.h) */
+    uint32_t hook;             /* enum op_hook; level 11, like the next */
+    char hook_failure[HOOK_FAILURE_SIZE]; /* of `before`; empty: none */
+    char order[16];                       /* OP_CREATE: the ID of its files on its node (common/creation.h) */
     struct creation_key creation_key;
 #define X(key, job, ops, since, size) char key[size]; /* empty: no agent has reported it */
     OPERATION_RESULTS(X)

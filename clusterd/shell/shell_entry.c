@@ -295,6 +295,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_RESCUE:
     case RUN_GUESTS:
     case RUN_APP_CHECKS:
+    case RUN_HOOK:
     case RUN_CERTIFICATES:
     case RUN_ROUTE_TEST:
     case RUN_STORAGE:

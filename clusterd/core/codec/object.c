@@ -72,6 +72,10 @@ void serialize_op(struct codec *c, struct op *o)
         serialize_u64(c, &o->adds.cpus);
         serialize_u64(c, &o->adds.disk_mib);
     }
+    if (c->level >= HOOK_LEVEL) {
+        o->hook = serialize_bounded_uint(c, o->hook, OP_HOOK_STATES);
+        C_STR(c, o->hook_failure);
+    }
     if (o->kind == OP_DISK_CHANGE) {
         serialize_disk_change(c, &o->change);
     }

@@ -296,6 +296,9 @@ static void serialize_backup_request(struct codec *c, void *object)
     if (c->level >= SHORTCOMINGS_LEVEL) {
         C_STR(c, r->shortcomings);
     }
+    if (c->level >= HOOK_LEVEL) {
+        serialize_bool(c, &r->overrides_hook);
+    }
 }
 
 static void serialize_optional_string(struct codec *c, char **text, size_t max)
@@ -580,6 +583,17 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, cut_off_on), .level = 11},
     {.codec = serialize_backup_results, .level = BACKUP_RESULTS_LEVEL},
     {MEMBER(vm, outage), .level = OUTAGES_LEVEL},
+    {MEMBER(vm, hook.step), .level = HOOK_LEVEL, .range = HOOK_STEPS},
+    {MEMBER(vm, hook.work), .level = HOOK_LEVEL, .range = HOOK_WORKS},
+    {MEMBER(vm, hook.since), .level = HOOK_LEVEL},
+    {MEMBER(vm, hook.serves), .level = HOOK_LEVEL},
+    {MEMBER(vm, hook.session), .level = HOOK_LEVEL},
+    {MEMBER(vm, hook.owes_after), .level = HOOK_LEVEL},
+    {MEMBER(vm, hook.overdue), .level = HOOK_LEVEL},
+    {MEMBER(vm, hook.program), .level = HOOK_LEVEL},
+    {MEMBER(vm, hook.failure), .level = HOOK_LEVEL},
+    {MEMBER(vm, hook.refused_ms), .level = HOOK_LEVEL},
+    {MEMBER(vm, hook.refused_in), .level = HOOK_LEVEL},
     {MEMBER(vm, check.boot.in_progress), .level = READY_LEVEL},
     {MEMBER(vm, check.boot.check_passed), .level = READY_LEVEL},
     {MEMBER(vm, check.boot.check_proven), .level = READY_LEVEL},

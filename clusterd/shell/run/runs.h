@@ -38,6 +38,7 @@ enum run_purpose {
     RUN_VERIFY,       /* checks that a volume is the same storage as on other nodes (D9) */
     RUN_SEEK,         /* polls for the missing storage of a volume */
     RUN_APP_CHECKS,   /* runs the guests' application checks */
+    RUN_HOOK,         /* calls a guest's hook (G5) */
     RUN_GUESTS,       /* checks that the guests respond */
     RUN_CERTIFICATES, /* checks this host's certificates */
     RUN_ROUTE_TEST,   /* tests whether a live migration could reach another node */
