@@ -59,6 +59,7 @@ libcli_a_SOURCES = \
 	cli/cmd/vm_create.c \
 	cli/cmd/vm_device.c \
 	cli/cmd/vm_device_settings.c \
+	cli/cmd/vm_power.c \
 	cli/cmd/vm_rename.c \
 	cli/cmd/vm_edit.c cli/cmd/vm_edit.h \
 	cli/cmd/vm_import.c \

@@ -56,8 +56,8 @@ extern const struct cli_handler cmd_alert[], cmd_arm[], cmd_load[], cmd_cluster[
     cmd_failover[], cmd_seed[], cmd_trial[], cmd_backup[], cmd_update[], cmd_vm_create[], cmd_vm_clone[];
 extern const struct cli_handler cmd_report[], cmd_drill[];
 extern const struct cli_handler cmd_vm_disks[], cmd_vm_devices[], cmd_vm_screen[];
-extern const struct cli_handler cmd_role[], cmd_token[], cmd_vm_rename[], cmd_vlan[], cmd_upload[],
-    cmd_vm_device_settings[];
+extern const struct cli_handler cmd_role[], cmd_token[], cmd_vm_rename[], cmd_vm_power[], cmd_vlan[],
+    cmd_upload[], cmd_vm_device_settings[];
 extern const struct cli_handler cmd_commands[];
 extern const struct cli_handler *const cli_handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */

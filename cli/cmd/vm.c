@@ -508,7 +508,9 @@ static struct json_object *stop_options(bool force, bool save)
     if (force) { /* operators may not send it at all */
         put_bool(options, "force", true);
     }
-    put_bool(options, "save", save);
+    if (save) { /* likewise a token for fencing */
+        put_bool(options, "save", true);
+    }
     return options;
 }
 

@@ -2038,6 +2038,14 @@ interface VmOutcome {
     adapted?: string[];
 }
 
+interface VmPower {
+    vm: string;
+    /** 'off' only if no host can still run the VM. */
+    power: "on" | "off";
+    /** Why it counts as on. */
+    reason: string | null;
+}
+
 interface VmRemedy {
     vm: string;
     hint: string;
@@ -2360,6 +2368,7 @@ interface CallForDocument {
     (...words: ["vm", "import", ...string[]]): Promise<Printed<VmOutcome>>;
     (...words: ["vm", "list", ...string[]]): Promise<Printed<VmList>>;
     (...words: ["vm", "migrate", ...string[]]): Promise<Printed<Outcome>>;
+    (...words: ["vm", "power", ...string[]]): Promise<Printed<VmPower>>;
     (...words: ["vm", "reboot", ...string[]]): Promise<Printed<Outcome>>;
     (...words: ["vm", "remove", ...string[]]): Promise<Printed<Removed | VmRemoval>>;
     (...words: ["vm", "rename", ...string[]]): Promise<Printed<Renamed>>;

@@ -360,7 +360,9 @@ const struct command vm_commands[] = {
                 "stop_timeout_ms, the VM is powered off.\n\n"
                 "While that setting is at its default, a guest that is still writing to its disks gets up to "
                 "30 minutes. The command then fails and leaves it running; a later power-off still completes "
-                "the stop. --force ends this wait.",
+                "the stop. --force ends this wait.\n\n"
+                "--force also cancels the VM's operation, such as a migration. The cluster then keeps trying "
+                "to power the VM off, even if the stop fails or is cancelled, until you start the VM.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST,
               .level = ACCESS_OPERATE},
              {.option = "all", .level = ACCESS_OPERATE,
@@ -373,6 +375,12 @@ const struct command vm_commands[] = {
              {.option = "save", .key = "save", .level = ACCESS_OPERATE,
               .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
                       "state"}}},
+    {.name = "vm power", .level = ACCESS_VIEW,
+     .summary = "show whether a VM is certainly off",
+     .details = "The answer is 'off' only if a majority of the nodes confirms that the VM is stopped, has no "
+                "saved state, and cannot be running on any host. Otherwise it is 'on', with the reason. The "
+                "command fails without quorum. See docs/guest-clusters.md.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_VIEW}}},
     {.name = "vm reboot", .level = ACCESS_OPERATE,
      .summary = "shut a VM down and start it again",
      .details = "The guest is shut down as by `clusterctl vm stop`, which waits while it writes. The new start applies the VM's pending "

@@ -222,6 +222,7 @@ libcore_a_SOURCES = \
 	clusterd/core/vm/processor.c clusterd/core/vm/processor.h \
 	clusterd/core/vm/new_disks.c clusterd/core/vm/new_disks.h \
 	clusterd/core/vm/open_save.c clusterd/core/vm/open_save.h \
+	clusterd/core/vm/power.c clusterd/core/vm/power.h \
 	clusterd/core/vm/readiness.c clusterd/core/vm/readiness.h \
 	clusterd/core/vm/xml_facts.c clusterd/core/vm/xml_facts.h \
 	clusterd/core/vm/rename.c clusterd/core/vm/rename.h \

@@ -32,6 +32,9 @@ static const char *check_vm_invariants(const struct state *s, const struct vm *v
     if (running > 1) {
         return "a VM was seen running on two nodes (S1)";
     }
+    if (vm->stop.forced && vm->wanted != WANT_STOPPED) {
+        return "a VM was powered off, but its desired state is not 'stopped' (G4)";
+    }
     if (vm->copy != NULL && vm->copy->unsettled && vm->claims == 0) {
         return "a VM is not active on any node, but the cluster is still waiting to learn whether it runs on "
                "its old or its new disk files (D2)";

@@ -6,6 +6,7 @@
 #include "core/vm/condition.h"
 #include "core/vm/lock_wait.h"
 #include "core/vm/open_save.h"
+#include "core/vm/power.h"
 #include "core/vm/processor.h"
 
 #include <string.h>
@@ -229,6 +230,7 @@ bool node_drop_claims(struct apply *a, uint32_t node, uint64_t since)
 
     for (unsigned i = 0; i < a->s->vms; i++) {
         doubt = release_claim_of_down_node(a, a->s->vm[i], node, since) || doubt;
+        a->s->vm[i]->cut_off_on &= ~NODE_BIT(node);
     }
     return doubt;
 }
@@ -247,9 +249,15 @@ void node_keep_claims_of_failed_migrations(struct apply *a, uint32_t node)
 void node_drop_cut_off(struct apply *a, uint32_t node, uint64_t since)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
-        if (vm_is_disk_fenced(a->s, a->s->vm[i], node)) {
-            (void)release_claim_of_down_node(a, a->s->vm[i], node, since);
+        struct vm *vm = a->s->vm[i];
+
+        if (!vm_is_disk_fenced(a->s, vm, node)) {
+            continue;
         }
+        if (a->s->level >= POWER_OFF_LEVEL) { /* G4: its guest may still be on the network */
+            vm->cut_off_on |= (vm_claim_set(vm) | vm->unseen) & NODE_BIT(node);
+        }
+        (void)release_claim_of_down_node(a, vm, node, since);
     }
     state_touch(a->s, NULL);
 }

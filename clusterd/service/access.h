@@ -28,5 +28,7 @@ int access_check_level(struct call *c);
 int access_check_vms(struct call *c);
 /* Replaces both, and validates the arguments, if caller_has_only_power(). */
 int access_check_power(struct call *c);
+/* Whether the caller has such a token, and it does not name the VM. */
+bool access_power_hides_vm(const struct call *c, const char *vm);
 
 #endif

@@ -9,8 +9,9 @@
 static const struct {
     const char *request, *arguments;
 } allowed[] = {
-    {"role mine", ""},  {"ops show", "op"},        {"vm show", "vm"},       {"vm start", "vm"},
-    {"vm reset", "vm"}, {"vm reboot", "vm,check"}, {"vm stop", "vm,force"},
+    {"role mine", ""},  {"ops show", "op"},        {"vm show", "vm"},
+    {"vm start", "vm"}, {"vm reset", "vm"},        {"vm power", "vm"},
+    {"vm list", ""},    {"vm reboot", "vm,check"}, {"vm stop", "vm,force"},
 };
 
 static bool has_only_arguments(const struct call *c, const char *arguments)
@@ -39,6 +40,11 @@ static int refuse(struct call *c)
 {
     return err_set(c->err, RC_DENIED, "token '%s' may only control the power of these VMs: %.300s",
                    c->token->name, c->token->power);
+}
+
+bool access_power_hides_vm(const struct call *c, const char *vm)
+{
+    return caller_has_only_power(c) && !list_contains(c->token->power, vm);
 }
 
 static int require_listed_vm(struct call *c, const char *vm)

@@ -26,6 +26,7 @@
 #include "service/view_details.h"
 #include "service/view_impl.h"
 #include "service/view_state.h"
+#include "service/access.h"
 #include "service/definition_check.h"
 
 /* `only` is that argument of `vm list`, or NULL. */
@@ -61,7 +62,7 @@ static int handle_vm_list(struct call *c, struct json_object **result)
         if (node != NULL && node->id != (where != 0 ? where : s->vm[i]->owner)) {
             continue;
         }
-        if (!is_selected(&c->view, s->vm[i], only)) {
+        if (!is_selected(&c->view, s->vm[i], only) || access_power_hides_vm(c, s->vm[i]->name)) {
             continue;
         }
         vm = view_vm(&c->view, s->vm[i], false);
@@ -794,6 +795,7 @@ const struct handler vm_handlers[] = {
     {"vm add", EV_CMD_VM_ADD, handle_vm_add},
     {"vm start", EV_CMD_VM_START, handle_vm_start_or_migrate},
     {"vm stop", EV_CMD_VM_STOP, handle_vm_stop},
+    {"vm power", EV_BARRIER, fill_subject}, /* it succeeds only if the VM is off */
     {"vm reset", EV_CMD_VM_RESET, fill_subject},
     {"vm reboot", EV_CMD_VM_REBOOT, handle_vm_reboot},
     {"vm migrate", EV_CMD_VM_MIGRATE, handle_vm_migrate},

@@ -32,6 +32,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/consensus/lease.c clusterd/shell/consensus/lease.h \
 	clusterd/shell/consensus/persist.c clusterd/shell/consensus/persist.h \
 	clusterd/shell/consensus/proposals.c clusterd/shell/consensus/proposals.h \
+	clusterd/shell/consensus/barrier.c clusterd/shell/consensus/barrier.h \
 	clusterd/shell/consensus/pulse.c clusterd/shell/consensus/pulse.h \
 	clusterd/shell/consensus/quiet.c clusterd/shell/consensus/quiet.h \
 	clusterd/shell/consensus/snapshot_codec.c clusterd/shell/consensus/snapshot_codec.h \

@@ -188,6 +188,8 @@ static void init_reporting_modules(struct shell *sh)
                                  .driver = &sh->driver};
     sh->intake = (struct intake){.base = &sh->base, .local = &sh->replica, .driver = &sh->driver};
     proposals_init(&sh->proposals, &sh->base, &sh->replica, &sh->outbox, &sh->intake);
+    sh->barrier = (struct barrier){
+        .base = &sh->base, .local = &sh->replica, .digest = &sh->digest, .proposals = &sh->proposals};
     sh->status = (struct status){.base = &sh->base,
                                  .local = &sh->replica,
                                  .presence = &sh->presence,
@@ -521,6 +523,7 @@ void shell_run_pending_work(struct shell *sh)
         members_sync_with_state(&sh->members);
         arbiter_advance_tie_break(&sh->arbiter);
         address_hold_or_release(&sh->address);
+        barrier_advance(&sh->barrier);
         more = proposals_flush(&sh->proposals);
         survivor_yield_if_degraded(&sh->survivor);
         more = decider_make_due_decisions(&sh->decider) || more;
@@ -541,6 +544,7 @@ uint64_t shell_next_ms(const struct shell *sh)
         sh->outbox.retry_ms,
         sh->trail.trim_ms,
         proposals_next_wakeup_ms(&sh->proposals),
+        barrier_next_wakeup_ms(&sh->barrier),
         decider_next_wakeup_ms(&sh->decider),
         deadlines_next_wakeup_ms(&sh->deadlines),
         inventory_next_wakeup_ms(&sh->inventory),

@@ -66,7 +66,8 @@ void shell_tick(struct shell *sh);
 uint64_t shell_next_ms(const struct shell *sh);
 
 /* An operator's command: e (kind 'C', taken over) is proposed; the answer comes by client_port.answer under
- * `request`, RC_NO_QUORUM at once when there is no open term, RC_TIMED_OUT when it took too long. */
+ * `request`, RC_NO_QUORUM at once when there is no open term, RC_TIMED_OUT when it took too long.
+ * EV_BARRIER asks instead whether the VM `subject` is off (consensus/barrier.h). */
 void shell_command(struct shell *sh, uint64_t request, struct event *e);
 /* `quorum force` (A16): down are the nodes that the operator has confirmed to be powered off, all voters that
  * are not here; alive: those of them that show signs of life. 0: it was begun, and goes on by itself; or err

@@ -469,7 +469,7 @@ static int submit_command(struct shell *sh, uint64_t client_request_id, struct e
     char why[JOURNAL_TEXT_MAX];
     int rc;
 
-    if (event_who(e->kind) != 'C') {
+    if (event_who(e->kind) != 'C' && e->kind != EV_BARRIER) {
         return err_set(err, RC_USAGE, "clusterd does not accept this type of request from a client");
     }
     if (sh->base.leaving) {
@@ -492,6 +492,9 @@ static int submit_command(struct shell *sh, uint64_t client_request_id, struct e
     if (event_level(e->kind) > sh->replica.st->level) {
         /* Refuse before proposing, because an older node could not even decode the entry (A13). */
         return refuse_level(err, event_key(e->kind), event_level(e->kind), sh->replica.st->level);
+    }
+    if (e->kind == EV_BARRIER) {
+        return barrier_ask_if_vm_is_off(&sh->barrier, client_request_id, e->subject, err);
     }
     if (e->kind == EV_CMD_WITNESS_ADD && sh->base.cfg.arbiter) {
         err_set(err, RC_REFUSED, "corosync already has a quorum device and supports only one");

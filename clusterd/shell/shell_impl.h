@@ -22,6 +22,7 @@
 #include "shell/cluster/arbiter.h"
 #include "shell/host/certificates.h"
 #include "shell/host/route_tests.h"
+#include "shell/consensus/barrier.h"
 #include "shell/consensus/counts.h"
 #include "shell/cluster/deadlines.h"
 #include "shell/cluster/decider.h"
@@ -77,6 +78,7 @@ struct shell {
     struct digest digest;
     struct intake intake;
     struct proposals proposals;
+    struct barrier barrier;
     struct status status;
     struct runs runs;
     struct remote remote;

@@ -52,6 +52,7 @@ static const struct right {
     {"vm list", ACCESS_VIEW, "node only=down|dependent|templates"},
     {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep reuse limit ignore_uplink mode=live|quick"},
     {"vm show", ACCESS_VIEW, "vm brief"},
+    {"vm power", ACCESS_VIEW, "vm"},
     {"volume list", ACCESS_VIEW, "available"},
     {"volume show", ACCESS_VIEW, "volume"},
 

@@ -10,6 +10,7 @@ EXTRA_DIST += tests/models/README.md tests/models/run tests/models/raft.h \
 	tests/models/members.pml \
 	tests/models/memoryless.pml \
 	tests/models/migrate.pml \
+	tests/models/power.pml \
 	tests/models/repair.pml \
 	tests/models/slow_disk.pml tests/models/stand_in.pml \
 	tests/models/switch.pml tests/models/takeover.pml \

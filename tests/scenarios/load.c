@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/load/optimize.h"
+#include "core/vm/power.h"
 #include "core/vm/readiness.h"
 #include "core/explain/failover.h"
 #include "core/explain/outlook.h"
@@ -99,6 +100,20 @@ void play_advice(struct rig *r, char **w, unsigned n)
         power_recommend_sleep_or_wake(r->s, &r->w, &advice);
     }
     printf("    %s\n", advice.why[0] != '\0' ? advice.why : "no advice");
+}
+
+void play_power_of(struct rig *r, char **w, unsigned n)
+{
+    const struct vm *vm = state_vm(r->s, w[0]);
+    char why[TEXT_SIZE];
+    bool is_off;
+
+    (void)n;
+    if (vm == NULL) {
+        die("no VM", w[0]);
+    }
+    is_off = vm_is_off(r->s, vm, why);
+    printf("    %s%s\n", is_off ? "off" : "on: ", why);
 }
 
 void play_where(struct rig *r, char **w, unsigned n)

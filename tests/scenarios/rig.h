@@ -78,6 +78,7 @@ void end_job_well(struct rig *r, const struct job *j);
 /* ---- load.c: the same ---- */
 void play_load(struct rig *r, char **w, unsigned n);
 void play_advice(struct rig *r, char **w, unsigned n);
+void play_power_of(struct rig *r, char **w, unsigned n);
 void play_where(struct rig *r, char **w, unsigned n);
 void play_readiness(struct rig *r, char **w, unsigned n);
 void play_make_room(struct rig *r, char **w, unsigned n);

@@ -447,6 +447,7 @@ static const struct verb {
     {"advance", 0, verb_advance, false},
     {"load", 1, play_load, false},
     {"advice", 0, play_advice, false},
+    {"power-of", 1, play_power_of, false},
     {"where", 1, play_where, false},
     {"readiness", 0, play_readiness, false},
     {"if-lost", 1, play_if_lost, false},

@@ -38,6 +38,7 @@ simulated_world = \
 	tests/sim/sim_disk.c \
 	tests/sim/sim_dog.c \
 	tests/sim/sim_fault.c \
+	tests/sim/sim_power.c tests/sim/sim_power.h \
 	tests/sim/sim_fool.c \
 	tests/sim/sim_host.c \
 	tests/sim/sim_image.c \

@@ -7,6 +7,7 @@
 #include "sim_lease.h"
 #include "sim_load.h"
 #include "sim_guest.h"
+#include "sim_power.h"
 #include "sim_sick.h"
 #include "sim_update.h"
 #include "sim_zone.h"
@@ -280,6 +281,7 @@ void sim_advance(void)
     sim.now = it.at;
     sim.stats.items++;
     handle(&it);
+    power_look();
 }
 
 void sim_end(void)

@@ -8,6 +8,7 @@
 #include "sim.h"
 #include "sim_lease.h"
 #include "sim_pending.h"
+#include "sim_power.h"
 #include "sim_room.h"
 #include "sim_shutdown.h"
 
@@ -17,6 +18,7 @@ void check_init(void)
     sim.n_truth = 0;
     raft_init();
     effect_init();
+    power_init();
 }
 
 void check_fini(void)

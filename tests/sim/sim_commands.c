@@ -11,6 +11,7 @@
 
 #include "core/vm/backup.h"
 #include "sim_pending.h"
+#include "sim_power.h"
 #include "sim_zone.h"
 
 /* One that was removed comes back; it may run already (REQ-F7). */
@@ -405,6 +406,7 @@ void commands_draw(struct host *h)
         create_draw_command();
     }
     pending_draw_command();
+    power_draw_commands();
 }
 
 void operator_together(struct host *h, int vm)

@@ -1,5 +1,6 @@
 /* The operator: sends commands, receives the answers, and chooses what to do in each phase. */
 #include "sim_operator.h"
+#include "sim_power.h"
 #include "sim_room.h"
 #include "sim_shutdown.h"
 #include "sim_zone.h"
@@ -52,6 +53,9 @@ void drive_answer(uint64_t request, int rc, const struct err *err, uint64_t op)
 {
     trace("answer %llu: %s%s%s, operation %llu", (unsigned long long)request, rc_key(rc), err ? ": " : "",
           err ? err->msg : "", (unsigned long long)op);
+    if (power_take_answer(request, rc)) {
+        return;
+    }
     sim.stats.commands_ok += rc == 0;
     sim.removal.request = sim.removal.request == request ? 0 : sim.removal.request;
     if (rc == 0) {

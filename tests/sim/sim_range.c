@@ -179,15 +179,16 @@ static void print_stats(const struct record *r)
     printf("%s", column % 3 ? "\n" : "");
 }
 
-/* The counts come from the audit trail, which omits EV_NODE_POLICY. EV_SPLIT_KEPT is rare without --split.
- * The other events have only scenarios, because none of them lets a node start or keep a VM. */
+/* The counts come from the audit trail, which omits EV_NODE_POLICY and EV_BARRIER. EV_SPLIT_KEPT is rare
+ * without --split. The other events have only scenarios, because none of them lets a node start or keep a VM.
+ */
 static bool is_simulated(enum event_kind kind)
 {
     static const enum event_kind others[] = {
-        EV_NODE_POLICY,     EV_CMD_ROLE_ADD,  EV_CMD_ROLE_REMOVE, EV_CMD_VM_RENAME,   EV_CMD_VLAN_ADD,
-        EV_CMD_VLAN_REMOVE, EV_NODE_VLANS,    EV_NODE_STP,        EV_NODE_START_TEST, EV_VM_CONDITION,
-        EV_CMD_WITNESS_SET, EV_SPLIT_KEPT,    EV_DEFAULTS,        EV_NODE_ROUTE,      EV_POWER_OFF_FAILED,
-        EV_NODE_SLOW_DISK,  EV_GUEST_FAILURE, EV_NODE_MTUS};
+        EV_NODE_POLICY,      EV_BARRIER,         EV_CMD_ROLE_ADD,  EV_CMD_ROLE_REMOVE, EV_CMD_VM_RENAME,
+        EV_CMD_VLAN_ADD,     EV_CMD_VLAN_REMOVE, EV_NODE_VLANS,    EV_NODE_STP,        EV_NODE_START_TEST,
+        EV_VM_CONDITION,     EV_CMD_WITNESS_SET, EV_SPLIT_KEPT,    EV_DEFAULTS,        EV_NODE_ROUTE,
+        EV_POWER_OFF_FAILED, EV_NODE_SLOW_DISK,  EV_GUEST_FAILURE, EV_NODE_MTUS};
 
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         if (others[i] == kind) {

@@ -163,6 +163,7 @@
     X(plugs_mistyped)                                                                                        \
     X(confirmed_unverified)                                                                                  \
     X(fences_by_half)                                                                                        \
+    X(reported_off)                                                                                          \
     X(san_takeovers)                                                                                         \
     X(dog_resets)                                                                                            \
     X(dog_takeovers)                                                                                         \

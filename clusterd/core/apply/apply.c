@@ -20,6 +20,7 @@
 #include "core/node/slow_disk.h"
 #include "core/node/start_test.h"
 #include "core/vm/lock_wait.h"
+#include "core/vm/power.h"
 #include "core/vm/processor.h"
 #include "core/vm/readiness.h"
 #include "core/network/network.h"
@@ -200,6 +201,7 @@ int level_raise(struct apply *a, unsigned level)
     }
     defaults_handle_level_raise(a, old.level);
     outage_handle_level_raise(a, old.level);
+    power_handle_level_raise(a->s, old.level);
     processor_record_host_cpu_for_all_vms(a->s);
     return 0;
 }

@@ -6,6 +6,7 @@
 #include "core/site/site.h"
 #include "core/vm/open_save.h"
 #include "core/vm/pending_definition.h"
+#include "core/vm/power.h"
 
 #include <string.h>
 
@@ -382,6 +383,7 @@ int apply_inventory(struct apply *a)
     }
     n->declared_down = n->declared_down && !all_listed_vms_are_claimed(a);
     replicas_clear_possible_failover_mark(a, n);
+    power_apply_inventory(a, n);
     on = state_on(a->s, n->id, &count);
     for (unsigned i = 0; i < count; i++) {
         if (on[i]->inventoried != a->index) {

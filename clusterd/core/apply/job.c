@@ -13,6 +13,7 @@
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
 #include "core/vm/open_save.h"
+#include "core/vm/power.h"
 #include "core/network/network.h"
 #include "core/op/disk_change.h"
 #include "core/op/op.h"
@@ -465,7 +466,7 @@ static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm
     }
     if (check_abroad(a, vm, row) != 0 || check_settled(a, vm) != 0 ||
         images_check_job_keeps_last_copy(a, vm, kind) != 0 || placeholders_check_job(a, vm, kind) != 0 ||
-        (checks[kind] != NULL && checks[kind](a, vm) != 0)) {
+        (checks[kind] != NULL && checks[kind](a, vm) != 0) || power_check_job(a, vm, kind) != 0) {
         return a->out->rc;
     }
     return launch ? 0 : check_claims(a, vm, row);

@@ -15,6 +15,7 @@
 #include "core/room/room.h"
 #include "core/site/site.h"
 #include "core/vm/last_run.h"
+#include "core/vm/power.h"
 #include "core/vm/start_queue.h"
 #include "core/volume/lock_test.h"
 #include "core/shutdown/shutdown.h"
@@ -349,7 +350,7 @@ static bool is_settled(const struct decide *d, const struct vm *vm)
         return false;
     }
     if (vm->claims == 0) {
-        return vm->wanted != WANT_RUNNING;
+        return vm->wanted != WANT_RUNNING && !power_off_is_unfinished(vm);
     }
     return !shutdown_is_active(d->s) && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING &&
            vm->wanted == WANT_RUNNING && !guest_is_reset(vm) && decide_ready(d, vm->claim[0].node) &&

@@ -21,7 +21,7 @@
 #define SLEEP_PERCENT 80
 #define CALM_WINDOWS  6 /* no node sleeps for this many balance_window_ms after a wake-up */
 
-struct resources {
+struct capacity {
     uint64_t cpu, mib;
 };
 
@@ -55,9 +55,9 @@ static uint64_t sum_resource_after_node_failures(const struct state *s, node_set
 }
 
 /* Returns the CPU and memory needed by all VMs that should run, plus the hosts' own CPU use. */
-static struct resources required_resources(const struct decide *d)
+static struct capacity required_resources(const struct decide *d)
 {
-    struct resources need = {0, 0};
+    struct capacity need = {0, 0};
 
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
@@ -77,7 +77,7 @@ static struct resources required_resources(const struct decide *d)
 
 /* Names the resource that `nodes` would lack after optimize_required_spare_nodes() of them fail, if at
  * most `max_cpu_percent` of their CPUs may be used. Returns NULL if they lack nothing. */
-static const char *resource_lacking_after_node_failures(const struct state *s, struct resources need,
+static const char *resource_lacking_after_node_failures(const struct state *s, struct capacity need,
                                                         node_set nodes, unsigned max_cpu_percent)
 {
     return need.cpu * 100 > sum_resource_after_node_failures(s, nodes, usable_cpu) * max_cpu_percent
@@ -301,7 +301,7 @@ static bool zone_losses_stay_survivable(const struct decide *d, node_set off)
     return core_spare_keeps_zones(d->s, d->w, &(struct spare_case){.without = off});
 }
 
-static bool node_may_sleep(const struct decide *d, struct resources need, const struct node *n,
+static bool node_may_sleep(const struct decide *d, struct capacity need, const struct node *n,
                            char why[TEXT_SIZE])
 {
     const char *what =
@@ -387,7 +387,7 @@ static bool load_is_stable(const struct decide *d)
 static void recommend_node_to_power_off(const struct decide *d, struct advice *out)
 {
     const struct state *s = d->s;
-    struct resources need = required_resources(d);
+    struct capacity need = required_resources(d);
     node_set nodes = 0;
     char why[TEXT_SIZE];
 

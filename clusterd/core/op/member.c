@@ -71,6 +71,7 @@ void member_purge_node(struct apply *a, struct node *n)
         struct vm *vm = a->s->vm[i];
 
         vm->unseen &= ~NODE_BIT(id);
+        vm->cut_off_on &= ~NODE_BIT(id);
         vm->owner = vm->owner == id ? 0 : vm->owner;
         vm->home = vm->home == id ? 0 : vm->home;
         vm->lost_from = vm->lost_from == id ? 0 : vm->lost_from;

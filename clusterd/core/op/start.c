@@ -30,6 +30,7 @@ int vm_begin_start_op(struct apply *a, struct vm *vm, uint32_t to)
         o->phase |= START_ON_NODE;
     }
     vm_reset_failures(vm);
+    vm->stop.forced = false;
     vm_set_wanted_running(vm);
     vm->suspended = false;
     vm->conflicts = 0;

@@ -2,6 +2,8 @@
 #include "core/vm/condition.h"
 #include "core/op/stop_order.h"
 #include "core/vm/images.h"
+#include "core/vm/power.h"
+#include "core/op/disk_change.h"
 #include "core/op/op.h"
 #include "core/op/stop_wait.h"
 #include "core/op/storage_firmware.h"
@@ -60,19 +62,30 @@ static bool stop_kills_frozen_vm(const struct apply *a, const struct vm *vm, con
     return o->kind != OP_STORAGE && vm->abroad == ABROAD_NO && vm->claim[0].placeholders == PLACEHOLDERS_NONE;
 }
 
-/* Whether this forced stop replaces operation `o`, which waits for the guest to shut down. */
-static bool stop_overtakes_shutdown(const struct apply *a, const struct vm *vm, const struct op *o)
+static bool is_power_off(const struct apply *a)
+{
+    return a->s->level >= POWER_OFF_LEVEL && a->e->kind == EV_CMD_VM_STOP &&
+           (a->e->flags & (EVF_FORCE | EVF_SAVE)) == EVF_FORCE;
+}
+
+/* G4: a power-off replaces any operation, as a crash of the host would. The exceptions are operations that
+ * share the VM with an external host (H1), and work on the disks of a VM that stays stopped anyway. */
+static bool power_off_replaces_op(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     const struct job *j = state_job(a->s, vm->job);
+    bool has_no_qemu = vm->claims == 0 || (j != NULL && disk_change_job_is_offline(vm, j));
 
-    if (a->s->level < STOP_WAIT_LEVEL || (a->e->flags & (EVF_FORCE | EVF_SAVE)) != EVF_FORCE) {
+    if (!is_power_off(a) || o->kind == OP_LEAVE || o->kind == OP_ARRIVE || o->kind == OP_REPLACE) {
         return false;
     }
-    if (j != NULL && j->kind == JOB_STOP && (j->flags & EVF_FORCE) != 0) {
-        return false;
-    }
-    return (o->kind == OP_STOP || op_row(o->kind)->restarts) && (o->flags & EVF_FORCE) == 0 &&
-           (j == NULL || j->kind == JOB_STOP || j->kind == JOB_PROBE);
+    return o->kind == OP_STOP || !has_no_qemu || vm->wanted != WANT_STOPPED || vm->saved.tag != 0;
+}
+
+/* A fence agent repeats its request, which must not cancel the earlier one. */
+static bool power_off_joins_op(const struct apply *a, const struct vm *vm, const struct op *o)
+{
+    return is_power_off(a) && vm->stop.forced && o->kind == OP_STOP && (o->flags & EVF_FORCE) != 0 &&
+           !o->cancel && !op_is_automatic(o);
 }
 
 static bool stop_replaces_op(const struct apply *a, const struct vm *vm, const struct op *o)
@@ -80,11 +93,10 @@ static bool stop_replaces_op(const struct apply *a, const struct vm *vm, const s
     /* Asking the operator to cancel a migration that a drain or failback has queued would not help, because
      * the drain or failback would begin it again. */
     bool queued_by_parent = o->parent != 0 && vm_move_waits(a->s, vm) != 0;
-    bool ends_wait = stop_order_holds_op(o) && (a->e->flags & (EVF_FORCE | EVF_SAVE)) == EVF_FORCE;
 
-    return (vm->job == 0 && (o->kind == OP_START || queued_by_parent || ends_wait)) ||
+    return (vm->job == 0 && (o->kind == OP_START || queued_by_parent)) ||
            stop_cancels_running_start(a, vm, o) || stop_cancels_storage_migration(a, vm, o) ||
-           stop_kills_frozen_vm(a, vm, o) || stop_overtakes_shutdown(a, vm, o);
+           stop_kills_frozen_vm(a, vm, o) || power_off_replaces_op(a, vm, o);
 }
 
 static int refuse_to_shut_down_frozen_vm(struct apply *a, const struct vm *vm)
@@ -114,6 +126,13 @@ static int begin_vm_stop(struct apply *a)
     if (vm_is_frozen(vm) && (!force || save)) {
         return refuse_to_shut_down_frozen_vm(a, vm);
     }
+    if (old != NULL && power_off_joins_op(a, vm, old)) {
+        a->out->op = old->id;
+        return 0;
+    }
+    if (power_off_is_unfinished(vm) && !is_power_off(a)) {
+        return reject(a, RC_REFUSED, "VM '%s' is already being powered off (G4)", vm->name);
+    }
     if (old != NULL && !stop_replaces_op(a, vm, old)) {
         return check_vm_not_busy(a, vm);
     }
@@ -130,6 +149,7 @@ static int begin_vm_stop(struct apply *a)
         return a->out->rc;
     }
     if (old != NULL) {
+        old->cancel = old->cancel || is_power_off(a); /* so that its node interrupts the job */
         op_finish(a, old, OPS_CANCELLED, "the VM was stopped");
     }
     o = vm_begin_op(a, vm, kind);
@@ -143,6 +163,7 @@ static int begin_vm_stop(struct apply *a)
     }
     /* A saved VM that could not be restored stays saved: only --force discards the saved state (S7). */
     vm->wanted = save || (usable && !force) ? WANT_SAVED : WANT_STOPPED;
+    vm->stop.forced = vm->stop.forced || is_power_off(a);
     vm_reset_failures(vm);
     stop_order_record_request(a, vm, o);
     return 0;

@@ -83,8 +83,8 @@ struct event *stop_wait_decide_shutdown(struct decide *d, const struct vm *vm, c
                     : "the guest is still writing, but a time limit ends the wait for it";
     }
     e = decide_emit_job(d, vm, JOB_STOP, node, why);
-    if (e != NULL && waits) {
-        e->flags = EVF_PATIENT;
+    if (e != NULL) {
+        e->flags = vm->stop.forced ? EVF_FORCE : waits ? EVF_PATIENT : 0;
     }
     return e;
 }

@@ -208,7 +208,8 @@ struct op *vm_begin_op(struct apply *a, struct vm *vm, enum op_kind kind)
 
 void vm_set_wanted_running(struct vm *vm)
 {
-    if (vm_is_template(vm)) { /* D10: a template that is found running is stopped */
+    /* A template that is found running is stopped (D10), and only a start undoes a power-off (G4). */
+    if (vm_is_template(vm) || vm->stop.forced) {
         return;
     }
     vm->wanted = WANT_RUNNING;

@@ -77,11 +77,12 @@ int cmd_replica_give(struct apply *a)
 int replica_cancel_failover(struct apply *a, struct vm *vm)
 {
     struct vm_replica *r = vm->replica;
+    bool restarts = r->ran && !vm->stop.forced; /* G4 */
 
-    if (check_vm_not_busy(a, vm) != 0 || (r->ran && vm->claims == 0 && vm_begin_start_op(a, vm, 0) != 0)) {
+    if (check_vm_not_busy(a, vm) != 0 || (restarts && vm->claims == 0 && vm_begin_start_op(a, vm, 0) != 0)) {
         return a->out->rc;
     }
-    if (r->ran) {
+    if (restarts) {
         vm_set_wanted_running(vm); /* even if the VM's stop for the failover had failed */
     }
     r->wish = 0;

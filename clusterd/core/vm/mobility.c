@@ -12,6 +12,7 @@
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/vm/open_save.h"
+#include "core/vm/power.h"
 #include "core/vm/resume.h"
 #include "core/volume/lost_path.h"
 #include "core/op/disk_change.h"
@@ -692,8 +693,9 @@ void decide_vm(struct decide *d, const struct vm *vm)
         go_without(d, vm, o, unheard);
         return;
     }
-    if (!is_clear(d, vm) || awaits_volume(d, vm, o) || storage_decide_disks_in_use_check(d, vm) ||
-        decide_to_finish_open_save(d, vm) || (o == NULL && storage_decide_cleanup(d, vm))) {
+    if (!is_clear(d, vm) || power_decide_forced_stop(d, vm, o) || awaits_volume(d, vm, o) ||
+        storage_decide_disks_in_use_check(d, vm) || decide_to_finish_open_save(d, vm) ||
+        (o == NULL && storage_decide_cleanup(d, vm))) {
         return;
     }
     if (o != NULL) {

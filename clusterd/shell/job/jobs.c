@@ -116,7 +116,7 @@ static void start_job(struct jobs *js, const struct job *job)
         return;
     }
     r->job = *job;
-    r->clears_up = o != NULL && o->cancel;
+    r->clears_up = o != NULL && o->cancel && o->state < OPS_DONE;
     base_log(js->base, LOG_L_INFO, "started job %llu (%s '%s') on this node as one step of an operation",
              (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
     /* Fail a start or restore while libvirt is not responding, because the agent would hang too. */
