@@ -194,7 +194,8 @@ libcli_a_SOURCES = \
 	cli/view/update_text.c cli/view/update_text.h \
 	cli/vm/choices.c cli/vm/choices.h \
 	cli/vm/clone.c cli/vm/clone.h cli/vm/clone_links.c cli/vm/clone_links.h \
-	cli/vm/creation.c cli/vm/creation.h cli/vm/creation_follow.c \
+	cli/vm/creation.c cli/vm/creation.h cli/vm/creation_follow.c cli/vm/creation_typed.c \
+	cli/vm/vm_wait.c cli/vm/vm_wait.h \
 	cli/vm/restore.c cli/vm/restore.h \
 	cli/vm/cloud_init.c cli/vm/cloud_init.h \
 	cli/vm/console_stream.c cli/vm/console_stream.h \

@@ -141,6 +141,11 @@ bool worker_begin(struct worker *w)
 
 struct json_object *worker_ask(const struct worker *w, const char *topic, const char *text, struct err *err)
 {
+    if (get_bool(w->order, "detached")) {
+        (void)err_set(err, RC_REFUSED, "no terminal follows the command, so nobody can answer this: %s",
+                      text);
+        return NULL;
+    }
     if (!write_file(w, CREATION_QUESTION, topic, json_object_new_string(text))) {
         (void)err_set(err, RC_IO, "cannot write to " CREATION_DIR ": %s", strerror(errno));
         return NULL;

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,7 +23,9 @@
 #define INTERRUPTED  "interrupted"
 #define NO_OPERATION "0"
 #define UNPOLLED_MS  15000 /* a worker without an operation ends this long after its client */
-#define KEEP_S       3600  /* for the files of a client that has died */
+#define ORDER_MS     30000 /* for an order that clusterd sends after the operation has begun */
+#define POLL_MS      50
+#define KEEP_S       3600 /* for the files of a client that has died */
 
 /* All functions work in the creation's directory. The worker holds a flock() on it. */
 
@@ -83,6 +86,13 @@ static int make_directory(const char *id, struct err *e)
     return mkdir(id, 0700) == 0 ? RC_OK : fail_io(id, e);
 }
 
+static void remove_directory(const char *id)
+{
+    if (chdir(CREATION_DIR) == 0) {
+        files_remove_directory(id);
+    }
+}
+
 /* ---- the worker ---- */
 
 static void set_variable(const char *assignment)
@@ -97,7 +107,7 @@ static void set_variable(const char *assignment)
 
 /* The worker has its own session, so that it can clean up after clusterd has killed this process group. Its
  * standard input is the directory. Returns 0 or an errno value. */
-static int start_worker(int directory, const char *op, pid_t *pid)
+static int start_worker(int directory, const char *op, bool *is_detached, pid_t *pid)
 {
     AUTO_JSON struct json_object *order = json_object_from_file(CREATION_ORDER);
     struct json_object *variables = get_json(order, "environment");
@@ -109,6 +119,7 @@ static int start_worker(int directory, const char *op, pid_t *pid)
                                    .default_signal = SIGINT};
     bool is_from_root = access(FROM_USER, F_OK) < 0;
 
+    *is_detached = get_bool(order, "detached");
     if (!is_from_root) {
         set_variable("HOME=/nonexistent"); /* root's .netrc has root's passwords */
     }
@@ -122,7 +133,6 @@ static int start_worker(int directory, const char *op, pid_t *pid)
     return process_start(&worker, pid);
 }
 
-/* Runs the worker, and interrupts it as Ctrl-C would when nobody waits for its result any more. */
 struct last_poll {
     struct timespec mtime;
     int64_t seen_ms;
@@ -142,11 +152,12 @@ static bool client_has_stopped_polling(struct last_poll *last)
     return monotonic_ms() - last->seen_ms > UNPOLLED_MS;
 }
 
-static int supervise_worker(int directory, const char *op)
+/* Runs the worker, and interrupts it as Ctrl-C would when nobody waits for its result any more. */
+static int supervise_worker(int directory, const char *id, const char *op)
 {
     const pid_t parent = getppid();
     struct last_poll polled = {.seen_ms = monotonic_ms()};
-    bool was_interrupted = false;
+    bool was_interrupted = false, is_detached = false;
     sigset_t awaited;
     int status = 0;
     pid_t worker = 0;
@@ -155,7 +166,7 @@ static int supervise_worker(int directory, const char *op)
     (void)sigaddset(&awaited, SIGTERM);
     (void)sigaddset(&awaited, SIGCHLD);
     (void)sigprocmask(SIG_BLOCK, &awaited, NULL);
-    errno = start_worker(directory, op, &worker);
+    errno = start_worker(directory, op, &is_detached, &worker);
     if (errno != 0) {
         perror("cannot run '" CLUSTERD_CTL_PROGRAM "'");
         return 1;
@@ -171,6 +182,9 @@ static int supervise_worker(int directory, const char *op)
             was_interrupted = true;
         }
     }
+    if (is_detached) {
+        remove_directory(id);
+    }
     if (was_interrupted && status != 0) { /* an operation that the operator has cancelled ignores this */
         (void)fputs(
             "ocf-exit-reason:the node cancelled the command, for example because clusterd is stopping\n",
@@ -183,25 +197,37 @@ static int supervise_worker(int directory, const char *op)
     return WEXITSTATUS(status);
 }
 
+static bool wait_for_order(const char *id)
+{
+    const int64_t until = monotonic_ms() + ORDER_MS;
+
+    while (enter_directory(id, &(struct err)ERR_INIT) != RC_OK || access(CREATION_ORDER, F_OK) < 0) {
+        if (monotonic_ms() > until) {
+            return false;
+        }
+        (void)poll(NULL, 0, POLL_MS);
+    }
+    return true;
+}
+
 int creation_run_job(void)
 {
     AUTO_CLOSE int directory = -1;
-    struct err e = ERR_INIT;
     char id[16], op[24];
 
     if (scanf("%15s %23s", id, op) != 2 || !creation_id_is_valid(id)) {
         (void)fputs("the request is not valid\n", stderr);
         return 1;
     }
-    if (enter_directory(id, &e) != RC_OK) {
-        (void)fprintf(stderr, "%s\n", e.msg);
+    if (!wait_for_order(id)) {
+        (void)fputs("ocf-exit-reason:the node has not received the command\n", stderr);
         return 1;
     }
     directory = lock_directory(".", LOCK_SH);
-    return supervise_worker(directory, op);
+    return supervise_worker(directory, id, op);
 }
 
-static int start_worker_without_operation(struct err *e)
+static int start_worker_without_operation(const char *id, struct err *e)
 {
     AUTO_CLOSE int directory = lock_directory(".", LOCK_SH);
     pid_t pid = directory >= 0 ? fork() : -1;
@@ -216,7 +242,7 @@ static int start_worker_without_operation(struct err *e)
         freopen("/dev/null", "w", stderr) == NULL) {
         _exit(1);
     }
-    _exit(supervise_worker(directory, NO_OPERATION));
+    _exit(supervise_worker(directory, id, NO_OPERATION));
 }
 
 /* ---- the files ---- */
@@ -237,6 +263,20 @@ static int store_piece_of_order(struct json_object *request, const struct buf *d
         return fail_io(CREATION_ORDER, e);
     }
     return RC_OK;
+}
+
+/* Each repetition of a request sends the order again, but the worker may already have taken the first. */
+static int store_whole_order(const char *id, struct json_object *order, struct err *e)
+{
+    const char *text = json_object_to_json_string_ext(order, JSON_C_TO_STRING_PLAIN);
+
+    if (make_directory(id, e) != RC_OK) {
+        return enter_directory(id, &(struct err)ERR_INIT) == RC_OK ? RC_OK : e->rc;
+    }
+    if (enter_directory(id, e) != RC_OK || files_replace(FROM_USER, "", 0, 0600, e) != RC_OK) {
+        return e->rc;
+    }
+    return files_replace(CREATION_ORDER, text, strlen(text), 0600, e);
 }
 
 static void put_piece(const char *file, struct json_object *offsets, struct json_object *result)
@@ -271,6 +311,9 @@ int creation_exchange(struct json_object *request, struct json_object *result, s
     if (!creation_id_is_valid(id) || step == NULL || (text != NULL && !creation_decode(text, &data))) {
         return err_set(e, RC_BAD_INPUT, "the request is not valid");
     }
+    if (strcmp(step, "deliver") == 0) {
+        return store_whole_order(id, get_json(request, "order"), e);
+    }
     is_first = strcmp(step, "order") == 0 && json_object_get_int64(get_json(request, "offset")) == 0;
     if ((is_first && make_directory(id, e) != RC_OK) || enter_directory(id, e) != RC_OK) {
         return e->rc;
@@ -279,16 +322,14 @@ int creation_exchange(struct json_object *request, struct json_object *result, s
         return store_piece_of_order(request, &data, e);
     }
     if (strcmp(step, "try") == 0) {
-        return start_worker_without_operation(e);
+        return start_worker_without_operation(id, e);
     }
     if (strcmp(step, "answer") == 0) {
         (void)unlink(CREATION_QUESTION);
         return files_replace(CREATION_ANSWER, data.data, data.len, 0600, e);
     }
     if (strcmp(step, "remove") == 0) {
-        if (chdir(CREATION_DIR) == 0) {
-            files_remove_directory(id);
-        }
+        remove_directory(id);
     } else {
         poll_worker(request, result);
     }

@@ -13,8 +13,10 @@
  *   order    stores "data" at "offset" of the order
  *   try      starts a worker without an operation, which can only run commands that change nothing
  *   poll     takes the offsets "stdout" and "stderr", and returns the next piece of each, "question",
- * "result", "running" and "interrupted" answer   stores "data" as the answer to the question remove   deletes
- * the files
+ *            "result", "running" and "interrupted"
+ *   answer   stores "data" as the answer to the question
+ *   remove   deletes the files
+ *   deliver  stores "order", which clusterd has built, unless it has been delivered before
  */
 int creation_exchange(struct json_object *request, struct json_object *result, struct err *e);
 /* JOB_CREATE. Reads "ID OPERATION" from standard input, and returns the worker's exit status. */

@@ -152,7 +152,7 @@ static int run_drain(struct cli *c)
     int rc;
 
     if ((rc = exclusive(c, "live", "quick")) != 0 || (rc = parse_end_of_window(c, &until_ms)) != 0 ||
-        (rc = zone_select_nodes(c, is_not_drained, "already drained", &nodes)) != 0) {
+        (rc = zone_select_nodes(c, is_not_drained, NULL, &nodes)) != 0) {
         return rc;
     }
     if (cli_flag(c, "dry-run")) {

@@ -20,6 +20,7 @@
 #include "vm/references.h"
 #include "vm/stop_order.h"
 #include "vm/storage.h"
+#include "vm/vm_wait.h"
 #include "replica/to_site.h"
 #include "request/wait.h"
 #include "common/units.h"
@@ -199,8 +200,13 @@ static void print_vm(struct json_object *vm)
 static int run_show(struct cli *c)
 {
     struct json_object *args = client_args("vm", c->arg[0], NULL);
+    struct err err = ERR_INIT;
     char what[128];
 
+    if (cli_flag(c, "wait-address") && vm_wait_for_address(c, c->arg[0], &err) != 0) {
+        json_object_put(args);
+        return cli_fail(c, &err, "cannot get an address of VM '%.64s'", c->arg[0]);
+    }
     (void)snprintf(what, sizeof what, "show VM '%.64s'", c->arg[0]);
     if (cli_flag(c, "domain")) {
         AUTO_JSON struct json_object *vm = NULL;

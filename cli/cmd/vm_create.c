@@ -242,7 +242,10 @@ int vm_create_check(struct cli *c)
         return cli_refuse(c, RC_USAGE, "for example: clusterctl vm create web1 --image debian.qcow2",
                           "missing argument: 'vm create' needs NAME");
     }
-    if (cli_flag(c, "image") == cli_flag(c, "iso")) {
+    if (cli_flag(c, "template") && (cli_flag(c, "image") || cli_flag(c, "iso"))) {
+        return cli_refuse(c, RC_USAGE, NULL, "--template cannot be combined with --image or --iso");
+    }
+    if (!cli_flag(c, "template") && cli_flag(c, "image") == cli_flag(c, "iso")) {
         return cli_refuse(c, RC_USAGE, "for example: clusterctl vm create web1 --image debian.qcow2",
                           "give either --image or --iso");
     }
@@ -250,18 +253,17 @@ int vm_create_check(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    return creation_image_is_template(cli_value(c, "image")) ? check_template_options(c)
-                                                             : check_file_options(c);
+    return creation_find_template(c) != NULL ? check_template_options(c) : check_file_options(c);
 }
 
 static int run_create(struct cli *c)
 {
-    const char *image = cli_value(c, "image");
+    const char *template = creation_find_template(c);
 
     if (cli_flag(c, "list")) {
         return choices_print(c);
     }
-    return creation_image_is_template(image) ? create_from_template(c, image) : create_from_file(c);
+    return template != NULL ? create_from_template(c, template) : create_from_file(c);
 }
 
 const struct cli_handler cmd_vm_create[] = {

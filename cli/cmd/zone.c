@@ -56,6 +56,9 @@ static int select_zone(struct cli *c, zone_filter *applies, const char *otherwis
             }
         }
     }
+    if (out_length(names) == 0 && otherwise == NULL && applies != NULL) {
+        return select_zone(c, NULL, NULL, names);
+    }
     if (out_length(names) == 0) {
         return cli_refuse(c, RC_REFUSED, NULL, "all nodes of zone '%s' are %s", zone, otherwise);
     }

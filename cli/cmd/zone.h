@@ -10,7 +10,8 @@ typedef bool zone_filter(const struct cli *c, struct json_object *list, struct j
 
 /* Sets *names, which the caller owns. With --zone, it lists the nodes that `applies` accepts, or all if it is
  * NULL; and the coordinator and this host come last. `otherwise` describes the other nodes, such as "already
- * drained". Returns 0, or the code of a printed error. */
+ * active", for the error if none is accepted; without it, all are then listed. Returns 0, or the code of a
+ * printed error. */
 int zone_select_nodes(struct cli *c, zone_filter *applies, const char *otherwise, struct json_object **names);
 
 #endif

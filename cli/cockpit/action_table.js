@@ -87,7 +87,8 @@ export const ACTIONS = {
     ],
     token: [{command: "token remove", label: "Revoke", danger: true}],
     vms: [
-        {command: "vm create", label: "Create VM", button: "Create", primary: true, needs: ["1"], omit: ["--list"],
+        {command: "vm create", label: "Create VM", button: "Create", primary: true, needs: ["1"],
+            omit: ["--list", "--template", "--idempotency-key"],
             says: "Create a VM from a disk image or template, or install one from an ISO image.", adjust: newVm,
             common: ["--image", "--iso", "--os", "--memory", "--cpus", "--disk", "--storage", "--network", "--address",
                 "--ssh-key", "--start"]},
@@ -116,7 +117,8 @@ export const ACTIONS = {
             common: [...TAG_CHANGES, "priority=", "memory=", "cpus="], omit: ["tags=", "per_host_files="]},
         {command: "vm edit", label: "Discard changes", title: "Discard pending changes of", button: "Discard",
             says: "Keep the VM as it runs now.", needs: ["--discard"], omit: ["--file"], can: (vm) => Boolean(vm.next)},
-        {command: "vm clone", label: "Clone", common: ["--storage", "--address", "--start"], adjust: clonedVm},
+        {command: "vm clone", label: "Clone", common: ["--storage", "--address", "--start"], adjust: clonedVm,
+            omit: ["--idempotency-key"]},
         {command: "vm rename", label: "Rename", adjust: vmName,
             can: (vm) => vm.state === "stopped" && vm.operation === null},
         {command: "vm remove", label: "Remove", danger: true, common: ["--disks"],
@@ -131,7 +133,7 @@ export const ACTIONS = {
         adjust: vmBootOrder}],
     disks: [
         {command: "vm disk add", label: "Add disk", title: "Add a disk to", button: "Add",
-            common: ["2", "--image", "--storage"], adjust: newDisk},
+            common: ["2", "--image", "--storage"], omit: ["--idempotency-key"], adjust: newDisk},
         {command: "vm disk attach", label: "Attach disk", title: "Attach an existing disk to", button: "Attach"},
         {command: "vm media insert", label: "Insert medium", title: "Insert a medium into", button: "Insert",
             adjust: newMedium},

@@ -1999,6 +1999,8 @@ interface VmDetails {
     tries: number;
     restarts: number;
     displaced_by: string | null;
+    /** The MAC addresses of its interfaces, in their order. `vm show` always has them. */
+    macs?: string[];
     why: string | null;
     /** With --domain: the definition, and the one for the next cold start. */
     xml?: string;

@@ -30,7 +30,7 @@ static const char *item_name(const char *list)
         {"networks", "network"},    {"roles", "role"},
         {"grants", "grant"},        {"commands", "command"},
         {"arguments", "argument"},  {"vlans", "vlan"},
-        {"disk_usage", "disk"},
+        {"disk_usage", "disk"},     {"macs", "mac"},
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

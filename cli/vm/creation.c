@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/creation.h"
+#include "common/ipc.h"
 #include "common/name.h"
 #include "config/model.h"
 #include "output/output.h"
@@ -78,11 +79,21 @@ static const char *name_of_vm(const struct cli *c)
 
 /* ---- the source ---- */
 
+static bool has_token(void)
+{
+    return getenv(IPC_TOKEN_VARIABLE) != NULL;
+}
+
 bool creation_image_is_template(const char *image)
 {
     struct stat st;
 
-    return image != NULL && name_valid(image) && (stat(image, &st) < 0 || S_ISDIR(st.st_mode));
+    return image != NULL && name_valid(image) && (has_token() || stat(image, &st) < 0 || S_ISDIR(st.st_mode));
+}
+
+const char *creation_find_template(const struct cli *c)
+{
+    return cli_value(c, creation_image_is_template(cli_value(c, "image")) ? "image" : "template");
 }
 
 bool creation_is_download(const char *location)
@@ -187,20 +198,24 @@ static void relay_standard_input(const struct cli *c)
     (void)close(ends[1]);
 }
 
+/* Returns the number of this process's descriptor that the path names, or NULL. */
+static const char *find_own_descriptor(const char *path)
+{
+    if (strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0) {
+        return "0";
+    }
+    return g_str_has_prefix(path, "/dev/fd/") || g_str_has_prefix(path, "/proc/self/fd/")
+               ? strrchr(path, '/') + 1
+               : NULL;
+}
+
 /* A path such as /dev/stdin would name one of the worker's own descriptors. */
 static void name_own_descriptor(const char *path, struct json_object *words)
 {
-    const char *number;
+    const char *number = find_own_descriptor(path);
     const bool is_dash = strcmp(path, "-") == 0;
 
-    if (is_dash || strcmp(path, "/dev/stdin") == 0) {
-        number = "0";
-    } else if (g_str_has_prefix(path, "/dev/fd/") || g_str_has_prefix(path, "/proc/self/fd/")) {
-        number = strrchr(path, '/') + 1;
-    } else {
-        return;
-    }
-    for (size_t i = 0; i < list_length(words); i++) {
+    for (size_t i = 0; number != NULL && i < list_length(words); i++) {
         const char *word = text_at(words, i), *at = strstr(word, path);
 
         if (at != NULL && strcmp(at, path) == 0 && (!is_dash || at == word)) {
@@ -251,6 +266,17 @@ static struct json_object *list_environment(bool all)
     return variables;
 }
 
+/* Whether the worker needs this process: for its input, an SSH login or a confirmation, or because its
+ * output is the only result. */
+static bool needs_terminal(const struct cli *c)
+{
+    const char *source = find_local_source(c);
+
+    return (source != NULL && find_own_descriptor(source) != NULL) || changes_nothing(c) ||
+           cli_flag(c, "from") || cli_flag(c, "warm") || (cli_flag(c, "replace") && !c->yes) ||
+           strcmp(c->command->name, "volume upload") == 0;
+}
+
 static int hand_over_to_worker(struct cli *c, struct json_object *plan, struct json_object *words)
 {
     AUTO_JSON struct json_object *contents = json_object_new_object();
@@ -271,6 +297,7 @@ static int hand_over_to_worker(struct cli *c, struct json_object *plan, struct j
         put_text(contents, "storage", get_text(plan, "volume"));
     }
     put_text(contents, "vm", order.vm);
+    put_bool(contents, "detached", c->no_wait && !needs_terminal(c));
     put_json(contents, "words", json_object_get(words));
     put_json(contents, "environment", list_environment(geteuid() == 0 && out_bool(plan, "local")));
     put_json(contents, "files", json_object_get(c->files));
@@ -283,8 +310,8 @@ static int hand_over_to_worker(struct cli *c, struct json_object *plan, struct j
 static struct json_object *build_plan_request(const struct cli *c)
 {
     const struct creating_command *row = find_row(c);
-    const char *image = cli_value(c, "image");
-    const char *near = creation_image_is_template(image) ? image : argument(c, row->near);
+    const char *template = creation_find_template(c);
+    const char *near = template != NULL ? template : argument(c, row->near);
     bool is_warm_import = row->source != NONE && c->args == 0; /* it uses this process's SSH connection */
     struct json_object *args =
         client_args("volume", cli_value(c, cli_flag(c, "volume") ? "volume" : "storage"), "near", near, NULL);
@@ -323,6 +350,7 @@ static int run_as_worker(struct cli *c, const struct cli_handler *handler)
 
 int creation_run(struct cli *c, const struct cli_handler *handler, struct json_object *words)
 {
+    const bool is_typed = has_token() || cli_flag(c, "idempotency-key");
     AUTO_JSON struct json_object *plan = NULL;
     struct err err = ERR_INIT;
     int rc;
@@ -331,12 +359,16 @@ int creation_run(struct cli *c, const struct cli_handler *handler, struct json_o
         return run_as_worker(c, handler);
     }
     c->files = json_object_new_object();
-    rc = check_usage(c);
-    if (rc != 0) {
-        return rc;
+    rc = is_typed ? creation_check_can_be_typed(c, has_token()) : 0; /* before any path is looked at */
+    rc = rc != 0 ? rc : check_usage(c);
+    if (rc != 0 || is_typed) {
+        return rc != 0 ? rc : creation_send_typed(c, name_of_vm(c));
     }
     relay_standard_input(c);
     rc = client_call(c, "creation plan", build_plan_request(c), &plan, &err);
+    if (rc == RC_DENIED && geteuid() != 0 && creation_can_be_typed(c)) {
+        return creation_send_typed(c, name_of_vm(c));
+    }
     if (rc != 0 && geteuid() != 0 && (rc == RC_DENIED || !cli_flag(c, "list"))) {
         return cli_fail(c, &err, "cannot run '%s'", c->command->name);
     }

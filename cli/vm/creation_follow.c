@@ -13,6 +13,7 @@
 #include "output/output.h"
 #include "request/client.h"
 #include "request/progress.h"
+#include "request/wait.h"
 
 #define PAUSE_MS   100   /* between queries for the operation's state */
 #define OUTPUT_MS  1000  /* between queries for output, each of which runs a program on the node */
@@ -52,26 +53,25 @@ static void allow_interrupt(bool allowed)
 
 static void pause_for(struct cli *c, int ms)
 {
+    sigset_t before;
+
+    (void)sigprocmask(SIG_BLOCK, NULL, &before);
     allow_interrupt(true);
     client_pause(c, ms);
-    allow_interrupt(false);
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
 /* ---- requests ---- */
 
-/* Runs a step of agents/host/creation.h. Takes over `args`. `result` may be NULL. */
-static int exchange(const struct follower *f, const char *step, struct json_object *args,
-                    struct json_object **result, struct err *err)
+int creation_call_node(struct cli *c, const char *command, struct json_object *args,
+                       struct json_object **result, struct err *err)
 {
-    AUTO_JSON struct json_object *request = args != NULL ? args : json_object_new_object();
+    AUTO_JSON struct json_object *request = args;
     const int64_t until = monotonic_ms() + BUSY_MS;
 
-    put_text(request, "node", f->node);
-    put_text(request, "id", f->id);
-    put_text(request, "step", step);
-    for (;; pause_for(f->c, OUTPUT_MS / 4)) {
+    for (;; pause_for(c, OUTPUT_MS / 4)) {
         AUTO_JSON struct json_object *reply = NULL;
-        int rc = client_call(f->c, "creation exchange", json_object_get(request), &reply, err);
+        int rc = client_call(c, command, json_object_get(request), &reply, err);
 
         if (rc == 0 && result != NULL) {
             json_object_put(*result);
@@ -81,6 +81,18 @@ static int exchange(const struct follower *f, const char *step, struct json_obje
             return rc;
         }
     }
+}
+
+/* Runs a step of agents/host/creation.h. Takes over `args`. `result` may be NULL. */
+static int exchange(const struct follower *f, const char *step, struct json_object *args,
+                    struct json_object **result, struct err *err)
+{
+    struct json_object *request = args != NULL ? args : json_object_new_object();
+
+    put_text(request, "node", f->node);
+    put_text(request, "id", f->id);
+    put_text(request, "step", step);
+    return creation_call_node(f->c, "creation exchange", request, result, err);
 }
 
 static int send_file(const struct follower *f, const char *step, struct json_object *contents,
@@ -323,10 +335,23 @@ static int conclude(const struct follower *f, struct err *err)
     return (int)out_int(result, "rc");
 }
 
+static int print_submitted(const struct follower *f)
+{
+    struct batch b;
+    int rc;
+
+    batch_init(&b, f->c, "create disks");
+    batch_add(&b, out_text(f->op, "vm"), f->op);
+    rc = batch_finish(&b, false, NULL);
+    batch_fini(&b);
+    return rc;
+}
+
 int creation_send_and_follow(struct cli *c, const struct creation_order *order)
 {
     /* A second Ctrl-C terminates this process immediately. */
     const struct sigaction action = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
+    const bool is_detached = get_bool(order->contents, "detached");
     struct follower f = {.c = c, .node = order->node, .logged_ms = monotonic_ms()};
     struct err err = ERR_INIT;
     int rc;
@@ -336,11 +361,12 @@ int creation_send_and_follow(struct cli *c, const struct creation_order *order)
     allow_interrupt(false);
     (void)sigaction(SIGINT, &action, NULL);
     progress_init(&f.bar, c->json || c->xml);
-    if (start_worker(&f, order, &err) == 0) {
+    rc = start_worker(&f, order, &err);
+    if (rc == 0 && !is_detached) {
         follow(&f, &err);
     }
     progress_erase_bar(&f.bar);
-    rc = conclude(&f, &err);
+    rc = rc == 0 && is_detached ? print_submitted(&f) : conclude(&f, &err);
     progress_fini(&f.bar);
     json_object_put(f.op);
     json_object_put(f.poll);

@@ -112,6 +112,36 @@ static void print_plan(const struct new_disks *n)
            size_text((uint64_t)out_int(n->result, "bytes")).text, out_text(n->place, "volume"));
 }
 
+/* A role's quota must be able to refuse the disks before they take any space. */
+static int report_size_to_cluster(struct new_disks *n, struct err *err)
+{
+    AUTO_JSON struct json_object *plan = NULL;
+    AUTO_JSON struct json_object *answer = NULL;
+    struct json_object *args;
+    int64_t bytes = 0;
+    int rc;
+
+    if (n->c->worker == NULL || !get_bool(n->c->worker->order, "typed")) {
+        return 0;
+    }
+    put_bool(n->request, "dry_run", true);
+    rc = replica_runner_run_action(n->c, "create-disks", n->request, NULL, &plan, err);
+    put_bool(n->request, "dry_run", false);
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; i < out_length(out_get(plan, "disks")); i++) {
+        const char *kind = out_text(json_object_array_get_idx(out_get(n->request, "disks"), i), "kind");
+
+        if (strcmp(kind, "file") != 0 && strcmp(kind, "cloud-init") != 0) {
+            bytes += out_int(json_object_array_get_idx(out_get(plan, "disks"), i), "size");
+        }
+    }
+    args = client_args("vm", out_text(n->request, "vm"), NULL);
+    put_int(args, "disk_bytes", bytes);
+    return client_call(n->c, "creation name", args, &answer, err);
+}
+
 int new_disks_create(struct new_disks *n)
 {
     bool is_dry_run = out_bool(n->request, "dry_run");
@@ -120,7 +150,7 @@ int new_disks_create(struct new_disks *n)
     if (out_length(out_get(n->request, "disks")) == 0 && !n->is_restore) {
         return 0;
     }
-    if ((!is_dry_run && take_lock(n, &err) != 0) ||
+    if ((!is_dry_run && (report_size_to_cluster(n, &err) != 0 || take_lock(n, &err) != 0)) ||
         replica_runner_run_action(n->c, n->is_restore ? "restore" : "create-disks", n->request, NULL,
                                   &n->result, &err) != 0) {
         return fail(n, &err);

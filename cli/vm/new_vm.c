@@ -213,7 +213,8 @@ struct json_object *new_vm_build_request(const struct new_disks *n, const struct
 {
     struct json_object *request = client_args("xml", d->xml, NULL);
 
-    put_json(request, "set", client_args("priority", cli_value(n->c, "priority"), NULL));
+    put_json(request, "set",
+             client_args("priority", cli_value(n->c, "priority"), "tags", cli_value(n->c, "tag"), NULL));
     put_bool(request, "start", cli_flag(n->c, "start"));
     return request;
 }

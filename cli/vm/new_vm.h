@@ -1,6 +1,6 @@
 /*
  * new_vm.h - the steps that the commands which make a new VM have in common. They read the command's options
- * --start, --priority and --dry-run.
+ * --start, --priority, --tag and --dry-run.
  *
  * The functions that return an int return 0, or the code of the printed error.
  */

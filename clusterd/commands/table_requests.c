@@ -3,6 +3,28 @@
 
 /* clang-format off */
 
+/* A field with an `option` becomes that option of the worker's command (service/typed_creation.h). */
+#define CREATION_FIELDS \
+    {.key = "vm", .type = ARG_NAME, .needed = IN_REQUEST}, \
+    {.key = "add_disk"}, /* the VM exists, and gets an empty disk */ \
+    {.key = "clone"}, /* "template" may be any VM */ \
+    {.key = "template", .type = ARG_NAME}, \
+    {.key = "disk_bytes", .type = ARG_NUMBER, .max = INT64_C(1) << 50}, \
+    {.key = "key", .type = ARG_TEXT}, \
+    {.key = "volume", .option = "storage", .type = ARG_VOLUME}, \
+    {.key = "linked", .option = "linked"}, \
+    {.key = "memory_mib", .option = "memory", .type = ARG_NUMBER, .max = INT64_C(1) << 24}, \
+    {.key = "cpus", .option = "cpus", .type = ARG_NUMBER, .max = 255}, \
+    {.key = "network", .option = "network", .type = ARG_TEXT}, \
+    {.key = "address", .option = "address", .type = ARG_TEXT}, \
+    {.key = "user", .option = "user", .type = ARG_TEXT}, \
+    {.key = "ssh_keys", .option = "ssh-key", .type = ARG_FILE}, \
+    {.key = "user_data", .option = "user-data", .type = ARG_FILE}, \
+    {.key = "tags", .option = "tag", .type = ARG_TEXT}, \
+    {.key = "priority", .option = "priority", .type = ARG_WORD, .choices = "high|medium|low|none"}, \
+    {.key = "bus", .option = "bus", .type = ARG_WORD, .choices = "virtio|scsi|sata"}, \
+    {.key = "start", .option = "start"}
+
 const struct command command_requests[] = {
     {.name = "status news", .level = ACCESS_VIEW,
      .arg = {{.key = "after", .type = ARG_TEXT, .level = ACCESS_VIEW}}}, /* see service/view_news.c */
@@ -37,7 +59,10 @@ const struct command command_requests[] = {
              {.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
              {.key = "order", .type = ARG_NAME, .needed = IN_REQUEST},
              {.key = "command", .type = ARG_TEXT, .needed = IN_REQUEST}}},
-    {.name = "creation name", .arg = {{.key = "vm", .type = ARG_NAME, .needed = IN_REQUEST}}},
+    {.name = "creation name",
+     .arg = {{.key = "vm", .type = ARG_NAME, .needed = IN_REQUEST}, {.key = "disk_bytes", .type = ARG_NUMBER}}},
+    {.name = "creation request", .arg = {CREATION_FIELDS}},
+    {.name = "creation order", .arg = {CREATION_FIELDS, {.key = "op", .type = ARG_OP, .needed = IN_REQUEST}}},
     /* Requests of `vm restore --replace` (core/op/replace.h). */
     {.name = "replace check", .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}}},
     {.name = "replace hold", .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}},

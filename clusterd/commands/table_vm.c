@@ -15,6 +15,11 @@
      .max = INT64_C(1) << 44, .help = "memory size, such as 4G"}, \
     {.option = "cpus", .value = "N", .type = ARG_NUMBER, .min = 1, .max = 255, .help = "number of vCPUs"}
 
+#define KEY_OPTION \
+    {.option = "idempotency-key", .value = "KEY", .type = ARG_TEXT, \
+     .help = "a unique text, such as a UUID: a repeated command with it creates nothing, and reports the first " \
+             "result; not with a file to copy"}
+
 /* The options that `vm create` and `vm clone` have in common. */
 #define NEW_VM_OPTIONS \
     {.option = "linked", \
@@ -38,8 +43,11 @@
      .help = "user data for cloud-init, instead of --user and --ssh-key"}, \
     {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none", \
      .help = "VMs with a higher priority are restarted and migrated first"}, \
+    {.option = "tag", .value = "TAG", .type = ARG_TEXT, .many = true, \
+     .help = "a tag for the new VM, instead of the original's; may be repeated"}, \
     {.option = "force", .help = VLAN_PARENT_HELP}, \
     {.option = "start", .help = "start the new VM"}, \
+    KEY_OPTION, \
     {.option = "dry-run", .help = "only check the free space, and show the disks and the domain XML"}
 
 #define TAG_OPTION(access) \
@@ -80,6 +88,8 @@ const struct command vm_commands[] = {
              {.option = "domain", .key = "xml",
               .help = "print only the domain XML; with --json or --xml, add the domain XML to the normal "
                       "output"},
+             {.option = "wait-address", .level = ACCESS_VIEW,
+              .help = "first wait until the guest agent reports an IP address, for --timeout or 5 minutes"},
              {.key = "brief", .type = ARG_FLAG,
               .level = ACCESS_VIEW}}}, /* omit "why", which is expensive to compute */
     {.name = "vm create",
@@ -100,6 +110,7 @@ const struct command vm_commands[] = {
              {.option = "list", .help = "only list the templates, images and networks that a new VM can use"},
              {.option = "image", .value = "FILE|TEMPLATE", .type = ARG_PATH,
               .help = "a disk image, or a template"},
+             {.option = "template", .value = "VM", .type = ARG_VM, .help = "a template, even if a file has its name"},
              {.option = "iso", .value = "FILE", .type = ARG_PATH, .help = "an installation medium"},
              {.option = "os", .value = "OS", .type = ARG_WORD, .choices = "linux|windows|other",
               .help = "linux (the default, unless the image has Windows partitions): virtio devices; windows: "
@@ -520,6 +531,7 @@ const struct command vm_commands[] = {
               .help = "the volume for the disk (default: that of the VM's first disk)"},
              {.option = "bus", .value = "BUS", .type = ARG_WORD, .choices = "virtio|scsi|sata",
               .help = "how the disk is attached (default: like the VM's first disk)"},
+             KEY_OPTION,
              {.option = "dry-run", .help = "only show the disk, and check the free space"}}},
     {.name = "vm disk attach",
      .summary = "attach an existing disk to a VM",

@@ -14,8 +14,9 @@
 #define CREATION_PIECE     (16u << 10) /* bytes of a file in one request or reply */
 #define CREATION_ORDER_MAX (8u << 20)
 
-/* From clusterctl: {"words", "environment", "directory", "files": {PATH: contents}, "vm", "storage", "netrc",
- * "certificates"}. The last two are paths in "files". */
+/* From clusterctl, or if "typed" from clusterd: {"words", "environment", "directory", "files": {PATH:
+ * contents}, "vm", "storage", "netrc", "certificates"}. The last two are paths in "files". If it is
+ * "detached", nobody reads the worker's output or answers its questions. */
 #define CREATION_ORDER  "order"
 #define CREATION_ANSWER "answer" /* {}, or for SSH {"sockets", "rc", "message", "hint"} */
 /* From the worker */

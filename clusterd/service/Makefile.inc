@@ -35,6 +35,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_metrics.c \
 	clusterd/service/serve_network.c \
 	clusterd/service/serve_new_disks.c \
+	clusterd/service/typed_creation.c clusterd/service/typed_creation.h \
 	clusterd/service/serve_node.c \
 	clusterd/service/serve_ops.c \
 	clusterd/service/serve_plan.c \

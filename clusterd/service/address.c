@@ -24,17 +24,18 @@ int address_check_option_is_in_host_subnet(struct call *c)
 
 void view_put_cluster_floating_address(const struct view *v, struct json_object *cluster)
 {
-    const struct address_report *r = v->quorate ? address_current_report(v->s) : NULL;
+    const uint32_t holder = address_choose_holder(v->s, v->world.present);
+    const struct address_report *r = v->quorate ? address_current_report(v->s, holder) : NULL;
 
     view_put_text(cluster, "address", v->s->opt.address);
-    view_put(cluster, "address_node",
-             r != NULL && r->error[0] == '\0' ? view_node_name(v, v->s->coordinator) : NULL);
+    view_put(cluster, "address_node", r != NULL && r->error[0] == '\0' ? view_node_name(v, holder) : NULL);
 }
 
 void view_add_cluster_address_problem(const struct view *v, struct problems *problems)
 {
-    const struct address_report *r = v->quorate ? address_current_report(v->s) : NULL;
-    const struct node *n = state_node(v->s, v->s->coordinator);
+    const uint32_t holder = address_choose_holder(v->s, v->world.present);
+    const struct address_report *r = v->quorate ? address_current_report(v->s, holder) : NULL;
+    const struct node *n = state_node(v->s, holder);
 
     if (r != NULL && r->error[0] != '\0' && n != NULL) {
         view_put_problem(problems, PROBLEM_ADDRESS_UNASSIGNED, v->cluster,

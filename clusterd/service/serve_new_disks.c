@@ -1,17 +1,23 @@
 /* serve_new_disks.c - handles the requests of commands that create disks, and of the cleanup after them. */
 #include "service/handler.h"
 
+#include <glib.h>
+#include <inttypes.h>
 #include <string.h>
 
+#include "common/creation.h"
 #include "common/disk_set.h"
 #include "common/new_disks.h"
+#include "core/op/create.h"
 #include "core/site/site.h"
 #include "core/vm/new_disks.h"
 #include "core/vm/processor.h"
+#include "core/vm/template.h"
 #include "core/volume/default_volume.h"
 #include "core/volume/storage_driver.h"
 #include "core/volume/volume_identity.h"
 #include "domain/features.h"
+#include "service/typed_creation.h"
 #include "service/view_impl.h"
 
 #define EXCHANGE_MS 10000
@@ -40,10 +46,10 @@ static const struct volume *find_volume_of_first_disk(const struct state *s, con
     return NULL;
 }
 
-static const struct volume *find_preferred_volume(const struct call *c)
+static const struct volume *find_preferred_volume(const struct call *c, const char *vm)
 {
     const struct state *s = c->view.s;
-    const char *vm = arg_text(c, "near"), *disk = arg_text(c, "near_disk");
+    const char *disk = arg_text(c, "near_disk");
     const struct volume *v = disk != NULL ? vm_volume(s, disk) : NULL;
 
     if (vm != NULL) {
@@ -73,12 +79,12 @@ static const struct volume *find_only_volume(struct call *c)
     return count == 1 ? found : NULL;
 }
 
-/* Returns NULL with c->err set. */
-static const struct volume *choose_volume(struct call *c)
+/* Prefers the volume of `near_vm`, which may be NULL. Returns NULL with c->err set. */
+static const struct volume *choose_volume(struct call *c, const char *near_vm)
 {
     const struct state *s = c->view.s;
     const char *name = arg_text(c, "volume");
-    const struct volume *v = name == NULL ? find_preferred_volume(c) : NULL;
+    const struct volume *v = name == NULL ? find_preferred_volume(c, near_vm) : NULL;
 
     name = name != NULL ? name : default_volume(s, c->view.world.self);
     if (v != NULL || name == NULL) {
@@ -213,7 +219,7 @@ static int handle_disks_target(struct call *c, struct json_object **result)
         err_hint(c->err, "to see what it is waiting for: clusterctl status");
         return RC_BUSY;
     }
-    v = choose_volume(c);
+    v = choose_volume(c, arg_text(c, "near"));
     home = v != NULL && check_volume(c, v) == 0 ? choose_home_volume(c, v) : NULL;
     if (home == NULL) {
         return c->err->rc;
@@ -250,39 +256,35 @@ static node_set find_nodes_that_can_read(const struct state *s, const struct vm 
     return nodes;
 }
 
-/* Such a node is about to be rebooted. A drained node that has never run VMs only votes. */
-static node_set find_nodes_in_maintenance(const struct state *s)
+/* Such a node is about to be rebooted. A drained node that has never run VMs may exist only to vote. */
+static bool is_in_maintenance(const struct node *n)
 {
-    node_set nodes = 0;
-
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const struct node *n = state_node(s, id);
-
-        nodes |= n != NULL && n->mode != MODE_ACTIVE && n->has_run_vms ? NODE_BIT(id) : 0;
-    }
-    return nodes;
+    return n->mode != MODE_ACTIVE && n->has_run_vms;
 }
 
-/* Prefers this node. If no node is suitable, the worker here explains why. */
-static uint32_t choose_worker_node(const struct call *c, const struct volume *v)
+/* Prefers active nodes, and among equals this one. If no node is suitable, the worker here explains why.
+ * `original` is the VM whose disks are read, or NULL. */
+static const struct node *choose_worker_node(const struct call *c, const struct volume *v,
+                                             const struct vm *original)
 {
     const struct state *s = c->view.s;
-    const char *near = arg_text(c, "near");
-    const struct vm *original = near != NULL && arg_flag(c, "copies") ? state_vm(s, near) : NULL;
-    node_set nodes;
+    const uint32_t self = c->view.world.self;
+    node_set able = v != NULL ? view_nodes_online(s) & volume_verified_nodes(v) : 0, active = 0, idle = 0;
 
-    if (v == NULL || arg_flag(c, "here")) {
-        return c->view.world.self;
-    }
-    nodes = view_nodes_online(s) & volume_verified_nodes(v) & ~find_nodes_in_maintenance(s);
-    if (!volume_has_files(v) && first_directory_volume(s) != NULL) {
-        nodes &= volume_verified_nodes(first_directory_volume(s));
+    if (v != NULL && !volume_has_files(v) && first_directory_volume(s) != NULL) {
+        able &= volume_verified_nodes(first_directory_volume(s));
     }
     if (original != NULL) {
-        nodes &= find_nodes_that_can_read(s, original);
+        able &= find_nodes_that_can_read(s, original);
     }
-    return nodes == 0 || (nodes & NODE_BIT(c->view.world.self)) != 0 ? c->view.world.self
-                                                                     : node_set_first(nodes);
+    for (; able != 0; able &= able - 1) {
+        const struct node *n = &s->node[node_set_first(able)];
+
+        active |= n->mode == MODE_ACTIVE ? NODE_BIT(n->id) : 0;
+        idle |= !is_in_maintenance(n) ? NODE_BIT(n->id) : 0;
+    }
+    able = active != 0 ? active : idle;
+    return &s->node[able == 0 || (able & NODE_BIT(self)) != 0 ? self : node_set_first(able)];
 }
 
 static int check_workers_can_run(struct call *c)
@@ -295,21 +297,32 @@ static int check_workers_can_run(struct call *c)
     return 0;
 }
 
+/* Such an order can name any file of the host. */
+static int check_may_send_command_line(struct call *c)
+{
+    if (c->token != NULL) {
+        return err_set(c->err, RC_DENIED, "a token can create only from templates, and empty disks");
+    }
+    return check_workers_can_run(c);
+}
+
 static int handle_creation_plan(struct call *c, struct json_object **result)
 {
+    const char *near = arg_text(c, "near");
+    const struct vm *original = near != NULL && arg_flag(c, "copies") ? state_vm(c->view.s, near) : NULL;
+    const struct node *self = state_node(c->view.s, c->view.world.self), *n;
     const struct volume *v;
-    uint32_t node;
 
-    if (!c->view.quorate || state_node(c->view.s, c->view.world.self) == NULL) {
+    if (!c->view.quorate || self == NULL) {
         return refuse_without_quorum(c);
     }
-    if (check_workers_can_run(c) != 0) {
+    if (check_may_send_command_line(c) != 0) {
         return c->err->rc;
     }
-    v = choose_volume(c);
-    node = choose_worker_node(c, v);
-    *result = answer_wrap("node", json_object_new_string(c->view.s->node[node].name));
-    put_bool(*result, "local", node == c->view.world.self);
+    v = choose_volume(c, near);
+    n = arg_flag(c, "here") ? self : choose_worker_node(c, v, original);
+    *result = answer_wrap("node", json_object_new_string(n->name));
+    put_bool(*result, "local", n == self);
     put_text(*result, "volume", v != NULL ? v->name : NULL);
     return 0;
 }
@@ -317,7 +330,7 @@ static int handle_creation_plan(struct call *c, struct json_object **result)
 static int handle_creation_exchange(struct call *c, struct json_object **result)
 {
     (void)result;
-    if (check_workers_can_run(c) != 0) {
+    if (check_may_send_command_line(c) != 0) {
         return c->err->rc;
     }
     put_int(c->args, "uid", c->ctx->uid);
@@ -326,13 +339,9 @@ static int handle_creation_exchange(struct call *c, struct json_object **result)
     return REQUEST_DEFERRED;
 }
 
-static int handle_creation_begin(struct call *c, struct json_object **result)
+static int fill_worker_node(struct call *c, const struct node *n)
 {
-    const struct node *n = arg_node(c, "node");
-    int rc = fill_word(c, "command");
-
-    (void)result;
-    if ((find_nodes_in_maintenance(c->view.s) & NODE_BIT(n->id)) != 0) {
+    if (is_in_maintenance(n)) {
         (void)err_set(c->err, RC_REFUSED, "only node '%s' can do the work, but it is %s", n->name,
                       node_mode_key(n->mode));
         err_hint(c->err,
@@ -341,9 +350,132 @@ static int handle_creation_begin(struct call *c, struct json_object **result)
                  n->name);
         return RC_REFUSED;
     }
-    text_copy(c->event.subject, sizeof c->event.subject, arg_text(c, "vm"));
     c->event.node = n->id;
+    return 0;
+}
+
+static int handle_creation_begin(struct call *c, struct json_object **result)
+{
+    int rc = check_may_send_command_line(c);
+
+    (void)result;
+    text_copy(c->event.subject, sizeof c->event.subject, arg_text(c, "vm"));
+    rc = rc != 0 ? rc : fill_worker_node(c, arg_node(c, "node"));
+    rc = rc != 0 ? rc : fill_word(c, "command");
     return rc != 0 ? rc : fill_word(c, "order");
+}
+
+static int handle_creation_name(struct call *c, struct json_object **result)
+{
+    int rc = fill_subject(c, result);
+
+    return rc != 0 ? rc : fill_number(c, "disk_bytes");
+}
+
+/* ---- a creation from typed fields ---- */
+
+/* The template, or the VM that gets a disk. */
+static const char *name_of_existing_vm(const struct call *c)
+{
+    return arg_text(c, arg_flag(c, "add_disk") ? "vm" : "template");
+}
+
+static int check_cluster_takes_typed_creation(struct call *c)
+{
+    if (!c->view.quorate || state_node(c->view.s, c->view.world.self) == NULL) {
+        return refuse_without_quorum(c);
+    }
+    if (c->view.s->level < CREATION_KEY_LEVEL) {
+        return refuse_level(c->err, "--idempotency-key", CREATION_KEY_LEVEL, c->view.s->level);
+    }
+    return check_workers_can_run(c);
+}
+
+/* An order that cannot be sent must not begin an operation. */
+static int check_order_size(struct call *c, const char *order_id, const struct volume *v)
+{
+    g_autofree char *delivery = typed_creation_build_delivery(c, order_id, v->name);
+
+    return strlen(delivery) <= EVENT_TEXT_MAX
+               ? 0
+               : err_set(c->err, RC_BAD_INPUT, "the SSH keys or the user data are too large");
+}
+
+/* What the core needs for a role's quotas. `template` is NULL for a disk. */
+static int fill_resources(struct call *c, const struct vm *template, const struct volume *v)
+{
+    int rc = event_put(&c->event, "volume", v->name);
+
+    rc = rc != 0 ? rc : fill_number(c, "disk_bytes");
+    if (rc != 0 || template == NULL) {
+        return rc;
+    }
+    rc = event_putf(&c->event, "memory_mib", "%" PRIu64, arg_number(c, "memory_mib", template->memory_mib));
+    rc = rc != 0 ? rc : event_putf(&c->event, "cpus", "%" PRIu64, arg_number(c, "cpus", template->cpus));
+    rc = rc != 0 ? rc : fill_word(c, "network");
+    rc = rc != 0 ? rc : fill_word(c, "tags");
+    return rc != 0 ? rc : fill_word(c, "template");
+}
+
+static int fill_new_creation(struct call *c)
+{
+    const struct vm *vm = state_vm(c->view.s, name_of_existing_vm(c));
+    const struct vm *template = arg_flag(c, "add_disk") ? NULL : vm;
+    g_autofree char *order_id = g_strdup_printf("%0*x", CREATION_ID_LENGTH, g_random_int());
+    const struct volume *v;
+    int rc;
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", name_of_existing_vm(c));
+    }
+    if (template != NULL && !vm_is_template(template) && !arg_flag(c, "clone")) {
+        return err_set(c->err, RC_REFUSED, "VM '%s' is not a template", template->name);
+    }
+    v = choose_volume(c, vm->name);
+    if (v == NULL) {
+        return c->err->rc;
+    }
+    rc = check_order_size(c, order_id, v);
+    rc = rc != 0 ? rc : fill_worker_node(c, choose_worker_node(c, v, template));
+    rc = rc != 0 ? rc : fill_resources(c, template, v);
+    rc = rc != 0 ? rc : event_put(&c->event, "command", typed_creation_command(c));
+    return rc != 0 ? rc : event_put(&c->event, "order", order_id);
+}
+
+/* Only core_apply() can tell a repetition for sure. One that is known here needs no template or node. */
+static int handle_creation_request(struct call *c, struct json_object **result)
+{
+    const struct creation_key key = typed_creation_key(c);
+    int rc = check_cluster_takes_typed_creation(c);
+
+    rc = rc != 0 ? rc : typed_creation_check(c);
+    rc = rc != 0 ? rc : fill_subject(c, result);
+    rc = rc != 0 ? rc : event_put(&c->event, "key", key.id);
+    rc = rc != 0 ? rc : event_put(&c->event, "digest", key.digest);
+    return rc != 0 || create_knows_key(c->view.s, key.id) ? rc : fill_new_creation(c);
+}
+
+/* The digest proves that the cluster has admitted exactly these fields, and for this caller. */
+static int handle_creation_order(struct call *c, struct json_object **result)
+{
+    const struct op *o = state_op(c->view.s, arg_number(c, "op", 0));
+    g_autofree char *delivery = NULL;
+    const struct volume *v;
+
+    (void)result;
+    if (o == NULL || strcmp(o->creation_key.digest, typed_creation_key(c).digest) != 0) {
+        return refuse_unknown_operation(c);
+    }
+    if (o->state >= OPS_DONE || o->phase == CREATE_COMMITTED) {
+        return 0;
+    }
+    v = choose_volume(c, name_of_existing_vm(c));
+    if (v == NULL) {
+        return c->err->rc;
+    }
+    delivery = typed_creation_build_delivery(c, o->order, v->name);
+    shell_ask(c->ctx->shell, c->request, o->node, "creation", delivery, EXCHANGE_MS);
+    return REQUEST_DEFERRED;
 }
 
 /* ---- the cleanup (agents/create/pending.h) ---- */
@@ -392,6 +524,8 @@ const struct handler new_disks_handlers[] = {
     {"creation plan", EV_NONE, handle_creation_plan},
     {"creation exchange", EV_NONE, handle_creation_exchange},
     {"creation begin", EV_CMD_CREATE, handle_creation_begin},
-    {"creation name", EV_CMD_CREATE, fill_subject},
+    {"creation name", EV_CMD_CREATE, handle_creation_name},
+    {"creation request", EV_CMD_CREATE, handle_creation_request},
+    {"creation order", EV_NONE, handle_creation_order},
     {.name = NULL},
 };

@@ -100,6 +100,22 @@ static void put_definition_settings(const struct vm *vm, struct json_object *o)
     put_json(o, "definition_settings", settings);
 }
 
+static void put_macs(const struct vm *vm, struct json_object *o)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    struct json_object *macs = put_list(o, "macs");
+    char mac[MAC_SIZE];
+
+    if (domain_load(vm->xml, strlen(vm->xml), "the definition", &d, NULL) != 0) {
+        return;
+    }
+    for (unsigned i = 0; i < d.n_devices; i++) {
+        if (strcmp(d.devices[i].kind, "interface") == 0 && mac_of_card(&d.devices[i], mac)) {
+            append_text(macs, mac);
+        }
+    }
+}
+
 static int handle_vm_show(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
@@ -108,6 +124,9 @@ static int handle_vm_show(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     *result = view_vm(&c->view, vm, true);
+    if (!arg_flag(c, "brief")) {
+        put_macs(vm, *result);
+    }
     put_json(*result, "why", arg_flag(c, "brief") ? NULL : view_explain_vm(&c->view, vm));
     if (arg_flag(c, "xml")) {
         put_text(*result, "xml", vm->xml);

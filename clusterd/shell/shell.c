@@ -368,7 +368,8 @@ static void init_acting_modules(struct shell *sh)
                                    .jobs = &sh->jobs,
                                    .status = &sh->status,
                                    .members = &sh->members};
-    sh->address = (struct address){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
+    sh->address = (struct address){
+        .base = &sh->base, .local = &sh->replica, .presence = &sh->presence, .proposals = &sh->proposals};
     sh->power_off = (struct power_off){.base = &sh->base,
                                        .local = &sh->replica,
                                        .presence = &sh->presence,

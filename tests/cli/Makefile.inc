@@ -70,6 +70,11 @@ tests_cli_test_console_request_SOURCES = tests/cli/test_console_request.c tests/
 tests_cli_test_console_request_CFLAGS = $(tests_cli_test_command_CFLAGS)
 tests_cli_test_console_request_LDADD = $(tests_cli_test_command_LDADD)
 
+check_PROGRAMS += tests/cli/test_typed_creation
+tests_cli_test_typed_creation_SOURCES = tests/cli/test_typed_creation.c tests/cli/shell_double.c
+tests_cli_test_typed_creation_CFLAGS = $(tests_cli_test_command_CFLAGS)
+tests_cli_test_typed_creation_LDADD = $(tests_cli_test_command_LDADD)
+
 check_PROGRAMS += tests/cli/test_table
 tests_cli_test_table_SOURCES = tests/cli/test_table.c tests/cli/shell_double.c tests/cli/shell_double.h
 tests_cli_test_table_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)

@@ -9,6 +9,7 @@
 
 struct event double_event;
 struct applied double_applied;
+char double_asked[EVENT_TEXT_MAX];
 bool double_quorate = true;
 uint32_t double_slow_ring_ms;
 int64_t double_progress_ms;
@@ -19,7 +20,8 @@ static struct buf snapshot;
 void shell_ask(struct shell *sh, uint64_t request, uint32_t node, const char *action, const char *text,
                uint32_t timeout_ms)
 {
-    (void)sh, (void)request, (void)node, (void)action, (void)text, (void)timeout_ms;
+    (void)sh, (void)request, (void)node, (void)action, (void)timeout_ms;
+    (void)snprintf(double_asked, sizeof double_asked, "%s", text);
 }
 
 static void put(struct event *e, uint32_t node)

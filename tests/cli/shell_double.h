@@ -9,6 +9,7 @@
 
 extern struct event double_event; /* the last one that was sent; kind EV_NONE: none */
 extern struct applied double_applied;
+extern char double_asked[EVENT_TEXT_MAX]; /* the last request to another node */
 extern bool double_quorate;
 extern uint32_t double_slow_ring_ms; /* as shell_slow_ring_ms() says; 0 after each test */
 extern int64_t double_progress_ms;   /* as shell_progress_time() says */

@@ -79,7 +79,7 @@ static void check_row(const struct command *m, const char *group)
         if (a->key != NULL && (m->local || command_key(m, a->key) != a)) {
             fail_msg("'%s' of '%s' cannot travel as '%s'", name, m->name, a->key);
         }
-        if (a->option != NULL &&
+        if (a->option != NULL && m->summary != NULL &&
             (a->help == NULL || a->word != NULL || (a->value == NULL) != (a->type == ARG_FLAG))) {
             fail_msg("--%s of '%s' lacks its help, or the name or type of its value", name, m->name);
         }

@@ -36,6 +36,10 @@ static void play_vm(struct rig *r, char **words, unsigned n, bool seen)
         if (eq == NULL) {
             die("no KEY=VALUE", words[i]);
         }
+        if (strncmp(words[i], "id=", strlen("id=")) == 0) {
+            event_words(r, &e, &words[i], 1);
+            continue;
+        }
         *eq = '\0';
         if (strcmp(words[i], "xml") == 0) {
             event_set_text(&e, eq + 1);

@@ -199,7 +199,7 @@
 {"node-confirmed-down rejected: the confirmation that node # is powered off is out of date, and is ignored", true},
 {"node-drain rejected: _ requires feature level #, but the cluster is at level #", true},
 {"node-drain rejected: node _ is busy with*", false},
-{"node-drain rejected: node _ is already drained", false},
+{"node-drain rejected: node _ is already drained", true},
 {"node-drained node: no VMs remain on node _", false},
 {"node-drained node: no VMs remain on node _; the drain took *", true},
 {"node-drained node: the drain of node _ did not finish*", true},

@@ -113,7 +113,7 @@ static void pass_seconds(struct kit *k, unsigned seconds)
 
 static const char *reported(const struct kit *k)
 {
-    const struct address_report *r = address_current_report(shell_state(k->sh));
+    const struct address_report *r = address_current_report(shell_state(k->sh), 1);
 
     return r != NULL ? r->error : "nothing";
 }
@@ -195,9 +195,9 @@ static void the_stored_floating_ip_status_is_ignored_after_a_new_coordinator_ele
     state_encode(shell_state(k.sh), &b);
     copy = state_decode(b.data, b.len, NULL);
     assert_string_equal(copy->opt.address, "10.0.0.100");
-    assert_non_null(address_current_report(copy));
+    assert_non_null(address_current_report(copy, 1));
     copy->term++;
-    assert_null(address_current_report(copy));
+    assert_null(address_current_report(copy, 1));
     state_free(copy);
     buf_fini(&b);
     kit_close(&k);

@@ -60,15 +60,72 @@ static int check_other_creations(struct apply *a, const struct op *own)
     return 0;
 }
 
-/* An import or a restore learns the VM's name from its files. */
-static int name_vm(struct apply *a)
+/* An import or a restore learns the VM's name from its files. Others report only the size of their disks. */
+static int update_creation(struct apply *a)
 {
     struct op *o = require_running_creation(a);
 
     if (o == NULL || check_other_creations(a, o) != 0) {
         return a->out->rc;
     }
+    a->out->routine = strcmp(o->subject, a->e->subject) == 0;
     text_copy(o->subject, sizeof o->subject, a->e->subject);
+    return 0;
+}
+
+static const struct op *find_op_with_key(const struct state *s, const char *id)
+{
+    for (unsigned i = 0; i < s->ops; i++) {
+        if (strcmp(s->op[i].creation_key.id, id) == 0) {
+            return &s->op[i];
+        }
+    }
+    return NULL;
+}
+
+static const struct vm *find_vm_with_key(const struct state *s, const char *id)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (strcmp(s->vm[i]->creation_key.id, id) == 0) {
+            return s->vm[i];
+        }
+    }
+    return NULL;
+}
+
+bool create_knows_key(const struct state *s, const char *id)
+{
+    return id[0] != '\0' && (find_op_with_key(s, id) != NULL || find_vm_with_key(s, id) != NULL);
+}
+
+static struct creation_key read_key(const struct apply *a)
+{
+    const char *id = event_get(a->e, "key"), *digest = event_get(a->e, "digest");
+    struct creation_key key = {};
+
+    if (a->s->level >= CREATION_KEY_LEVEL) {
+        text_copy(key.id, sizeof key.id, id != NULL ? id : "");
+        text_copy(key.digest, sizeof key.digest, digest != NULL ? digest : "");
+    }
+    return key;
+}
+
+/* Answers with the first request's operation. Once that is forgotten, there is only its VM. */
+static int repeat_creation(struct apply *a, const struct creation_key *key)
+{
+    const struct op *o = find_op_with_key(a->s, key->id);
+    const struct vm *vm = find_vm_with_key(a->s, key->id);
+
+    if (strcmp(o != NULL ? o->creation_key.digest : vm->creation_key.digest, key->digest) != 0) {
+        (void)reject(a, RC_REFUSED, "this idempotency key was used for a different request");
+        advise(a, "repeat that request unchanged, or use a new key");
+        return RC_REFUSED;
+    }
+    if (vm != NULL && strcmp(vm->name, a->e->subject) != 0) {
+        return reject(a, RC_REFUSED, "the VM that was created with this idempotency key has been renamed");
+    }
+    a->out->op = o != NULL ? o->id : 0;
+    a->out->routine = true;
     return 0;
 }
 
@@ -81,10 +138,19 @@ static bool can_run_worker(const struct state *s, uint32_t node)
 
 static int begin_creation(struct apply *a)
 {
+    const struct creation_key key = read_key(a);
     struct op *o;
 
     if (a->e->id != 0) {
-        return name_vm(a);
+        return update_creation(a);
+    }
+    if (create_knows_key(a->s, key.id)) {
+        return repeat_creation(a, &key);
+    }
+    if (event_get(a->e, "template") != NULL && state_vm(a->s, a->e->subject) != NULL) {
+        (void)reject(a, RC_REFUSED, "VM '%s' already exists", a->e->subject);
+        advise(a, "choose another name");
+        return RC_REFUSED;
     }
     if (!creation_id_is_valid(event_get(a->e, "order"))) {
         return reject(a, RC_BAD_INPUT, "the request does not say what to create");
@@ -102,6 +168,7 @@ static int begin_creation(struct apply *a)
         return a->out->rc;
     }
     o->node = a->e->node;
+    o->creation_key = key;
     text_copy(o->order, sizeof o->order, event_get(a->e, "order"));
     text_copy(o->why, sizeof o->why, event_get(a->e, "command"));
     return 0;
@@ -124,6 +191,7 @@ int create_apply_commit(struct apply *a, int (*command)(struct apply *a))
 {
     uint64_t id = a->e->id;
     struct op *o;
+    struct vm *vm;
     int rc;
 
     if (id == 0 || LEGACY_BELOW(a->s, 9)) {
@@ -134,10 +202,15 @@ int create_apply_commit(struct apply *a, int (*command)(struct apply *a))
     }
     rc = command(a);
     o = state_op(a->s, id); /* the command may have moved the operations in memory */
-    if (rc == 0 && o != NULL) {
-        o->phase = CREATE_COMMITTED;
+    if (rc != 0 || o == NULL) {
+        return rc;
     }
-    return rc;
+    o->phase = CREATE_COMMITTED;
+    vm = a->e->kind == EV_CMD_VM_ADD ? state_vm(a->s, a->e->subject) : NULL;
+    if (vm != NULL && o->creation_key.id[0] != '\0') {
+        vm->creation_key = o->creation_key;
+    }
+    return 0;
 }
 
 /* ---- the job ---- */

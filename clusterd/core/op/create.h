@@ -15,6 +15,8 @@
 
 /* Counts the unfinished creations on the node, or for 0 on all nodes. */
 unsigned create_count_unfinished(const struct state *s, uint32_t node);
+/* Whether an operation or a VM has this creation_key.id, so that a request with it would be a repetition. */
+bool create_knows_key(const struct state *s, const char *id);
 /* Returns the operation whose worker has sent the command, or NULL after a rejection. */
 struct op *require_running_creation(struct apply *a);
 int create_apply_job_start(struct apply *a);

@@ -10,7 +10,8 @@
 
 #include <string.h>
 
-#define SCHEDULED_MAX (2u * NODES_MAX)
+#define SCHEDULED_MAX        (2u * NODES_MAX)
+#define REPEATED_DRAIN_LEVEL 11
 
 /* ---- beginning and finishing a drain ---- */
 
@@ -150,6 +151,23 @@ static int schedule_drain(struct apply *a, const struct node *n)
     return 0;
 }
 
+/* The caller gets a finished operation, as from the first drain. */
+static int repeat_drain(struct apply *a, const struct node *n)
+{
+    struct op *o;
+
+    if (a->s->level < REPEATED_DRAIN_LEVEL) {
+        return reject(a, RC_REFUSED, "node '%s' is already drained", n->name);
+    }
+    o = op_begin_node(a, n, OP_DRAIN);
+    if (o == NULL) {
+        return a->out->rc;
+    }
+    read_drain_settings(a->e, o, a->e->time_ms);
+    op_finish(a, o, OPS_DONE, NULL);
+    return 0;
+}
+
 static int begin_requested_drain(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
@@ -173,11 +191,11 @@ static int begin_requested_drain(struct apply *a)
     if (event_get(a->e, "at_ms") != NULL) {
         return schedule_drain(a, n);
     }
-    /* A drained node can be drained again in only two cases: to make a drain with --until-boot permanent,
-     * or if a VM was started there manually (L1). */
+    /* Draining a drained node has an effect in only two cases: it makes a drain with --until-boot permanent,
+     * or a VM was started there manually (L1). */
     if (n->mode == MODE_DRAINED && (!n->until_boot || until != NULL) &&
         (LEGACY_BELOW(a->s, 2) || !node_holds_vms(a->s, n->id))) {
-        return reject(a, RC_REFUSED, "node '%s' is already drained", n->name);
+        return repeat_drain(a, n);
     }
     old = state_op(a->s, n->op);
     if (old != NULL && until != NULL && !LEGACY_BELOW(a->s, 2) &&

@@ -7,14 +7,14 @@
 #define RENEW_MS   (CLUSTER_ADDRESS_LIFETIME_S * 1000 / 3)
 #define PENDING_MS 250
 #define GAP_MS     500 /* the address is kept this long without quorum, which lags behind a ring change */
-/* A new coordinator does not report failures to take the address for this long, because a hung previous
- * coordinator keeps the address until its lifetime expires. */
+/* A new holder does not report failures to take the address for this long, because a hung previous
+ * holder keeps the address until its lifetime expires. */
 #define TAKEOVER_MS (CLUSTER_ADDRESS_LIFETIME_S * 1000 + 3 * RENEW_MS)
 
 /* Reports to the cluster whether this node holds the floating address. `error` is empty if it does. */
 static void report_address_state(struct address *a, const char *error)
 {
-    const struct address_report *known = address_current_report(a->local->st);
+    const struct address_report *known = address_current_report(a->local->st, a->base->cfg.self);
     struct event e;
 
     if ((known != NULL && strncmp(known->error, error, sizeof known->error - 1) == 0) ||
@@ -31,13 +31,24 @@ static void report_address_state(struct address *a, const char *error)
     event_fini(&e);
 }
 
-/* Returns true during the first GAP_MS after this coordinator has lost quorum. The address is kept for
+/* Whether this node has quorum, and a state that names the present coordinator. */
+static bool knows_coordinator(const struct local_state *local)
+{
+    if (journal_is_coordinator(local->j)) {
+        return local_state_is_coordinator(local);
+    }
+    return journal_is_open(local->j) && journal_is_in_contact(local->j, local->base->now) &&
+           !local->rebuild && local->st->term == local->term;
+}
+
+/* Returns true during the first GAP_MS after the holder has lost quorum. The address is kept for
  * that time, because it would otherwise disappear briefly whenever a node joins or leaves. */
 static bool is_in_short_quorum_gap(struct address *a)
 {
-    const struct journal *j = a->local->j;
+    const bool is_deposed =
+        a->local->st->coordinator == a->base->cfg.self && !journal_is_coordinator(a->local->j);
 
-    if (a->wanted[0] == '\0' || a->base->leaving || !journal_is_coordinator(j) || journal_is_open(j)) {
+    if (a->wanted[0] == '\0' || a->base->leaving || is_deposed || knows_coordinator(a->local)) {
         a->gap_ends_ms = 0;
     } else if (a->gap_ends_ms == 0) {
         a->gap_ends_ms = a->base->now + GAP_MS;
@@ -48,8 +59,9 @@ static bool is_in_short_quorum_gap(struct address *a)
 void address_hold_or_release(struct address *a)
 {
     const struct address_port *port = &a->base->p.address;
-    bool leads = local_state_is_coordinator(a->local) && !a->base->leaving;
-    const char *wanted = leads ? a->local->st->opt.address : "";
+    bool is_holder = knows_coordinator(a->local) && !a->base->leaving &&
+                     address_choose_holder(a->local->st, a->presence->world.present) == a->base->cfg.self;
+    const char *wanted = is_holder ? a->local->st->opt.address : "";
     uint64_t now = a->base->now;
     struct err err = ERR_INIT;
     enum address_state state;
@@ -57,7 +69,7 @@ void address_hold_or_release(struct address *a)
     if (port->hold == NULL || is_in_short_quorum_gap(a)) {
         return;
     }
-    a->leads_ms = !leads ? 0 : a->leads_ms != 0 ? a->leads_ms : now;
+    a->holder_ms = !is_holder ? 0 : a->holder_ms != 0 ? a->holder_ms : now;
     if (strcmp(a->wanted, wanted) != 0) {
         if (a->wanted[0] != '\0') {
             base_log(a->base, LOG_L_NOTICE, "releasing the cluster address %s", a->wanted);
@@ -73,7 +85,7 @@ void address_hold_or_release(struct address *a)
     a->renew_ms = now + (state == ADDRESS_PENDING ? PENDING_MS : RENEW_MS);
     if (state == ADDRESS_HELD) {
         report_address_state(a, "");
-    } else if (state == ADDRESS_FAILED && now >= a->leads_ms + TAKEOVER_MS) {
+    } else if (state == ADDRESS_FAILED && now >= a->holder_ms + TAKEOVER_MS) {
         report_address_state(a, err.msg);
     }
 }
