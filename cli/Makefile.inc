@@ -226,7 +226,6 @@ libcli_a_SOURCES = \
 	cli/vm/ssh_keys.h \
 	cli/vm/user_data.c \
 	cli/vm/user_data.h \
-	cli/vm/stop_order.c cli/vm/stop_order.h \
 	cli/vm/storage.c cli/vm/storage.h
 libcli_a_CPPFLAGS = $(clusterctl_CPPFLAGS) $(fence_env)
 libcli_a_CFLAGS = $(clusterctl_CFLAGS)

@@ -18,7 +18,6 @@
 #include "request/tags.h"
 #include "replica/replica_storage.h"
 #include "vm/references.h"
-#include "vm/stop_order.h"
 #include "vm/storage.h"
 #include "vm/vm_wait.h"
 #include "replica/to_site.h"
@@ -484,7 +483,7 @@ static int run_start(struct cli *c)
     if (selects_from_list(c)) {
         add_names(names, out_get(list, "vms"), to_start);
     }
-    names = order_sort_by_listed_start_after(names, out_get(list, "vms"));
+    names = order_sort_listed_vms(names, out_get(list, "vms"), ORDER_START);
     options = client_args("node", cli_value(c, "node"), NULL);
     if (out_length(names) >= BATCH_GROUPS_FROM) {
         independent = independent_starts(c, out_get(list, "vms"));
@@ -528,12 +527,15 @@ static int stop_all(struct cli *c, bool force, bool save)
                                  *then = json_object_new_array(), *all = json_object_new_array(),
                                  *plain = stop_options(force, false), *options = stop_options(force, save);
     struct batch b;
-    int rc = tags_list_vms(c, &list);
+    int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
+    /* A chain of dependencies may pass through a VM that keeps running. */
+    AUTO_JSON struct json_object *unfiltered = json_object_get(out_get(list, "vms"));
 
+    rc = rc != 0 ? rc : tags_keep_selected_vms(c, list);
     add_names(first, out_get(list, "vms"), to_stop_first);
     add_names(then, out_get(list, "vms"), to_stop_then);
     add_names(all, out_get(list, "vms"), to_stop);
-    then = force ? then : stop_order_sort(c, then);
+    then = force ? then : order_sort_listed_vms(then, unfiltered, ORDER_STOP);
     if (rc == 0 && out_length(all) == 0) {
         cli_note(c, "no VMs match; nothing to do");
     }
@@ -552,6 +554,17 @@ static int stop_all(struct cli *c, bool force, bool save)
     return rc;
 }
 
+/* If the daemon does not answer, the stops will report that. */
+static struct json_object *sort_into_stop_order(struct cli *c, struct json_object *names)
+{
+    AUTO_JSON struct json_object *list = NULL;
+
+    if (out_length(names) < 2 || client_call(c, "vm list", NULL, &list, NULL) != 0) {
+        return names;
+    }
+    return order_sort_listed_vms(names, out_get(list, "vms"), ORDER_STOP);
+}
+
 static int run_stop(struct cli *c)
 {
     struct json_object *names;
@@ -565,7 +578,7 @@ static int run_stop(struct cli *c)
     if (rc != 0 || selects_from_list(c)) {
         return rc != 0 ? rc : stop_all(c, force, save);
     }
-    names = force ? plan_names(c) : stop_order_sort(c, plan_names(c));
+    names = force ? plan_names(c) : sort_into_stop_order(c, plan_names(c));
     rc = force ? confirm_force(c, names) : 0;
     if (rc != 0) {
         json_object_put(names);

@@ -524,24 +524,11 @@ static struct json_object *order_left(const char *list, struct json_object *now,
     return config_join(left);
 }
 
-/* The wanted VMs in the order in which they start. */
-static struct json_object *in_order(struct json_object *wanted)
-{
-    struct json_object *names = json_object_new_array(), *after = json_object_new_object();
-
-    JSON_EACH(wanted, it)
-    {
-        append_text(names, json_object_iter_peek_name(&it));
-        put_text(after, json_object_iter_peek_name(&it), order_after(json_object_iter_peek_value(&it)));
-    }
-    return order_sort_vms_by_dependencies(names, after);
-}
-
 /* After the VMs are there, and before they start. In their order: what each follows has its own place by
  * then, so the old order makes no circle with the new one. */
 static void diff_order(struct changes *d, struct json_object *now, struct json_object *wanted)
 {
-    AUTO_JSON struct json_object *names = in_order(wanted);
+    AUTO_JSON struct json_object *names = order_sort_configured_vms(wanted);
 
     for (size_t i = 0; i < out_length(names); i++) {
         const char *name = text_at(names, i);
@@ -563,7 +550,7 @@ static void diff_order(struct changes *d, struct json_object *now, struct json_o
 static void diff_vms_wanted(struct changes *d, struct json_object *now, struct json_object *wanted,
                             bool spare)
 {
-    AUTO_JSON struct json_object *names = in_order(wanted);
+    AUTO_JSON struct json_object *names = order_sort_configured_vms(wanted);
 
     for (size_t i = 0; i < out_length(names); i++) {
         const char *name = text_at(names, i);

@@ -7,41 +7,81 @@
 #include "output/output.h"
 
 struct order {
-    struct json_object *left, *after, *out; /* left: the VMs not yet sorted into `out` */
+    struct json_object *left;    /* as keys, the names that are not in `out` yet */
+    struct json_object *follows; /* for each VM that is not visited yet, the VMs that must precede it */
+    struct json_object *out;
 };
 
-/* Appends a VM to o->out, after first appending the VMs that it starts after. The VM is removed from
- * o->left beforehand, so that a dependency cycle stops the recursion. */
-static void append_vm_after_dependencies(struct order *o, const char *name)
+/* Also passes through VMs that are not to be sorted. Each VM is visited once, so a cycle ends the recursion.
+ */
+static void append_after_predecessors(struct order *o, const char *name)
 {
-    const char *at = get_text(o->after, name);
-    char first[NAME_SIZE];
+    AUTO_JSON struct json_object *predecessors = json_object_get(out_get(o->follows, name));
 
-    if (out_get(o->left, name) == NULL) {
-        return;
+    json_object_object_del(o->follows, name);
+    for (size_t i = 0; i < out_length(predecessors); i++) {
+        append_after_predecessors(o, text_at(predecessors, i));
     }
-    json_object_object_del(o->left, name);
-    while (at != NULL && list_next(&at, first)) {
-        append_vm_after_dependencies(o, first);
+    if (out_get(o->left, name) != NULL) {
+        json_object_object_del(o->left, name);
+        append_text(o->out, name);
     }
-    append_text(o->out, name);
 }
 
-struct json_object *order_sort_vms_by_dependencies(struct json_object *names,
-                                                   struct json_object *start_after_by_vm)
+/* Takes ownership of both arguments. */
+static struct json_object *sort_names(struct json_object *names, struct json_object *follows)
 {
-    struct order o = {json_object_new_object(), start_after_by_vm, json_object_new_array()};
+    struct order o = {json_object_new_object(), follows, json_object_new_array()};
 
     for (size_t i = 0; i < out_length(names); i++) {
         put_bool(o.left, text_at(names, i), true);
     }
     for (size_t i = 0; i < out_length(names); i++) {
-        append_vm_after_dependencies(&o, text_at(names, i));
+        append_after_predecessors(&o, text_at(names, i));
     }
     json_object_put(names);
-    json_object_put(start_after_by_vm);
+    json_object_put(follows);
     json_object_put(o.left);
     return o.out;
+}
+
+static void add_dependencies(struct json_object *follows, const char *vm, const char *start_after,
+                             enum order_direction direction)
+{
+    char first[NAME_SIZE];
+
+    while (start_after != NULL && list_next(&start_after, first)) {
+        const char *later = direction == ORDER_START ? vm : first;
+        struct json_object *list = out_get(follows, later);
+
+        append_text(list != NULL ? list : put_list(follows, later), direction == ORDER_START ? first : vm);
+    }
+}
+
+struct json_object *order_sort_listed_vms(struct json_object *names, struct json_object *listed_vms,
+                                          enum order_direction direction)
+{
+    struct json_object *follows = json_object_new_object();
+
+    for (size_t i = 0; i < out_length(listed_vms); i++) {
+        struct json_object *vm = json_object_array_get_idx(listed_vms, i);
+
+        add_dependencies(follows, out_text(vm, "name"), get_text(vm, "start_after"), direction);
+    }
+    return sort_names(names, follows);
+}
+
+struct json_object *order_sort_configured_vms(struct json_object *vms)
+{
+    struct json_object *names = json_object_new_array(), *follows = json_object_new_object();
+
+    JSON_EACH(vms, it)
+    {
+        append_text(names, json_object_iter_peek_name(&it));
+        add_dependencies(follows, json_object_iter_peek_name(&it),
+                         order_after(json_object_iter_peek_value(&it)), ORDER_START);
+    }
+    return sort_names(names, follows);
 }
 
 const char *order_after(struct json_object *vm)
@@ -92,19 +132,4 @@ bool order_is_invalid(struct json_object *vms, char *why, size_t size)
         }
     }
     return why[0] != '\0';
-}
-
-struct json_object *order_sort_by_listed_start_after(struct json_object *names,
-                                                     struct json_object *vm_list_reply)
-{
-    struct json_object *after = json_object_new_object();
-
-    for (size_t i = 0; i < out_length(vm_list_reply); i++) {
-        struct json_object *vm = json_object_array_get_idx(vm_list_reply, i);
-
-        if (!out_is_null(vm, "start_after")) {
-            put_json(after, out_text(vm, "name"), json_object_get(out_get(vm, "start_after")));
-        }
-    }
-    return order_sort_vms_by_dependencies(names, after);
 }

@@ -57,15 +57,13 @@ static bool keep_selected(struct cli *c, struct json_object *list, struct json_o
     return out_length(denied) == 0 || out_length(kept) > 0;
 }
 
-int tags_list_vms(struct cli *c, struct json_object **list)
+int tags_keep_selected_vms(struct cli *c, struct json_object *list)
 {
     AUTO_JSON struct json_object *mine = NULL;
-    /* For the other commands, --node is a destination. */
-    const char *node = strcmp(c->command->name, "vm list") == 0 ? cli_value(c, "node") : NULL;
-    int rc = query_get(c, "vm list", client_args("node", node, NULL), list, "list the VMs");
+    int rc;
 
-    if (rc != 0 || !cli_flag(c, "tag")) {
-        return rc;
+    if (!cli_flag(c, "tag")) {
+        return 0;
     }
     if (cli_value(c, "tag")[strspn(cli_value(c, "tag"), ", ")] ==
         '\0') { /* such as an unset shell variable */
@@ -75,16 +73,25 @@ int tags_list_vms(struct cli *c, struct json_object **list)
     if (rc != 0) {
         return rc;
     }
-    if (!keep_selected(c, *list, out_get(mine, "grants"))) {
+    if (!keep_selected(c, list, out_get(mine, "grants"))) {
         return cli_refuse(c, RC_DENIED, "use sudo; to see your rights: clusterctl role mine",
                           "you have no role with the level operate for any VM with the tag '%.100s'",
                           out_clean(cli_value(c, "tag")));
     }
-    if (out_length(out_get(*list, "vms")) > 0 || c->command->level == ACCESS_VIEW) {
+    if (out_length(out_get(list, "vms")) > 0 || c->command->level == ACCESS_VIEW) {
         return 0;
     }
     return cli_refuse(c, RC_NOT_FOUND, "list the VMs and their tags: clusterctl vm list",
                       "no VM has the tag '%.100s'", out_clean(cli_value(c, "tag")));
+}
+
+int tags_list_vms(struct cli *c, struct json_object **list)
+{
+    /* For the other commands, --node is a destination. */
+    const char *node = strcmp(c->command->name, "vm list") == 0 ? cli_value(c, "node") : NULL;
+    int rc = query_get(c, "vm list", client_args("node", node, NULL), list, "list the VMs");
+
+    return rc != 0 ? rc : tags_keep_selected_vms(c, *list);
 }
 
 int tags_check_selection(struct cli *c)

@@ -7,6 +7,8 @@
 /* Fetches the answer to `vm list`, which the caller owns. With --tag, keeps only the VMs that have all given
  * tags, and for which the user has the command's level. Returns 0, or the code of the printed error. */
 int tags_list_vms(struct cli *c, struct json_object **list);
+/* Its second half: removes the other VMs from a reply to `vm list`. */
+int tags_keep_selected_vms(struct cli *c, struct json_object *list);
 /* Refuses a command line that has none, or several, of VM names, --all and --tag. */
 int tags_check_selection(struct cli *c);
 /* Calls `run` with the selected VMs as the command's arguments. VMs on the node `except_node` are left out.

@@ -235,6 +235,7 @@
     /* id = op, num = enum rolling_step, node = host, index = rolling.step_index; to = the canary's peer */  \
     X(EV_ROLLING_STEP, "update-step", 'D', 7)                                                                \
     /* G3: node, subject, index as in an inventory; num = enum check_state, text = the answer; kv check */   \
+    /* and, from level 11, rebooted */                                                                       \
     X(EV_VM_CHECK, "vm-check", 'F', 7)                                                                       \
     /* node; text = the networks of VMs that have no uplink there, one for each line */                      \
     X(EV_NODE_UPLINKS, "node-uplinks", 'F', 7)                                                               \

@@ -482,16 +482,22 @@ int options_set(struct options *o, unsigned level, const char *key, const char *
                               "list the options: clusterctl option list", &as, err);
 }
 
-bool list_contains(const char *list, const char *name)
+bool list_contains_item(const char *list, char separator, const char *item)
 {
-    char other[NAME_SIZE];
+    const size_t item_len = strlen(item);
 
-    while (list_next(&list, other)) {
-        if (strcmp(other, name) == 0) {
+    for (size_t len; *list != '\0'; list += len + (list[len] == separator)) {
+        len = strcspn(list, (const char[]){separator, '\0'});
+        if (len == item_len && strncmp(list, item, len) == 0) {
             return true;
         }
     }
     return false;
+}
+
+bool list_contains(const char *list, const char *name)
+{
+    return list_contains_item(list, ',', name);
 }
 
 /* Appends the names of `list` that `except` lacks. `out` must have space for them. */

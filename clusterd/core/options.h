@@ -403,5 +403,7 @@ bool option_change_is_guarded(const struct option_row *row, const char *from, co
 /* The next name of a list, from *at on, which moves behind it; false: there is none. */
 bool list_next(const char **at, char name[NAME_SIZE]);
 bool list_contains(const char *list, const char *name);
+/* The same for a list with another separator than the comma. */
+bool list_contains_item(const char *list, char separator, const char *item);
 
 #endif

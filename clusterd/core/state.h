@@ -544,11 +544,13 @@ struct vm_turn {
 enum check_state { CHECK_UNKNOWN, CHECK_PASSED, CHECK_FAILED, CHECK_STATES };
 /* Level 11 (guest/boot.h). It belongs to the check, so a change of that setting forgets it. */
 struct vm_boot {
-    bool in_progress;   /* the VM was started or reset, and has not been ready since */
-    bool check_passed;  /* since the guest booted */
-    bool check_proven;  /* the check has passed at some time */
-    int64_t started_ms; /* wall clock of the cold start that is being timed, or 0 */
-    uint32_t took_ms;   /* from the last timed start until the VM was ready; 0: not measured */
+    bool in_progress;       /* the VM was started or reset, and has not been ready since */
+    bool check_passed;      /* since the guest booted */
+    bool check_proven;      /* the check has passed at some time */
+    int64_t started_ms;     /* wall clock of the cold start that is being timed, or 0 */
+    uint32_t took_ms;       /* from the last timed start until the VM was ready; 0: not measured */
+    bool node_lost;         /* its node was lost, and the VM has not been ready since */
+    uint32_t crash_took_ms; /* took_ms of the last start that followed such a loss */
 };
 struct vm_check {
     uint32_t state;     /* enum check_state */
@@ -788,6 +790,9 @@ struct removed_vm {
     bool sealed;
 };
 
+/* Each kind of stop waits only for stops of its own kind, so that no request delays a shutdown. */
+enum stop_order { STOPS_WITH_HOST, STOPS_ON_REQUEST, STOP_ORDERS };
+
 struct vm {
     char name[NAME_SIZE];
     char uuid[40];
@@ -936,8 +941,8 @@ struct vm {
     uint64_t inventoried;  /* index of the last inventory that was asked about it */
     uint32_t plan;         /* where the round of decisions that runs will put it; 0: nothing (placement.c) */
     uint32_t unit;         /* its unit in that round, from 1; 0: it is not placed in it */
-    const struct vm *stops_after; /* in that round: a VM that depends on it and stops first, or NULL */
-    const struct vm *stop_awaits; /* likewise for a requested stop; valid while op/stop_order.h holds one */
+    /* In that round: a VM that depends on it and stops first, or NULL (op/stop_order.h). */
+    const struct vm *stops_after[STOP_ORDERS];
     /* In that round, by room/search.c: the target of its step, and whether it is shut down instead. */
     uint32_t room_planned_on;
     bool is_to_be_displaced;

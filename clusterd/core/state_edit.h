@@ -45,7 +45,6 @@ void state_remove_job(struct state *s, struct job *j);
 int state_add_rule(struct state *s, struct rule *r);
 void state_remove_rule(struct state *s, struct rule *r);
 void rule_free(struct rule *r);
-bool vm_starts_after(const struct vm *vm, const char *name);
 /* order.c: the VM leaves the cluster, so none starts after it any more. */
 void order_forget(struct state *s, const char *name);
 /* Takes the VM out of all rules; one that says nothing any more goes. */

@@ -10,6 +10,7 @@
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive_move.h"
+#include "core/guest/boot.h"
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
 #include "core/vm/open_save.h"
@@ -554,6 +555,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     }
     if (kind == JOB_START) {
         order_count_start(a, vm);
+        boot_record_start(a, vm);
     }
     j = state_add_job(a->s, a->index, kind);
     if (j == NULL) {

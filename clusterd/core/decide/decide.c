@@ -10,6 +10,7 @@
 #include "core/op/disk_change.h"
 #include "core/node/start_test.h"
 #include "core/op/op.h"
+#include "core/op/stop_order.h"
 #include "core/placement/impl.h"
 #include "core/rolling/rolling.h"
 #include "core/room/room.h"
@@ -86,7 +87,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
         }
     }
     drain_update_forecasts(d);
-    order_plan_stops(d);
+    stop_order_plan_round(d);
 }
 
 void decide_fini(struct decide *d)

@@ -86,6 +86,8 @@ int apply_app_check_result(struct apply *a)
         mark_simultaneous_failures(a, vm);
     } else if (e->num == CHECK_PASSED) {
         boot_record_passed_check(a, vm);
+    } else if (event_get(e, "rebooted") != NULL) {
+        boot_record_reset(a, vm);
     }
     return 0;
 }

@@ -20,6 +20,7 @@ void guests_lost(struct apply *a, uint32_t node)
     for (unsigned i = 0; i < a->s->vms; i++) {
         if (vm_claim(a->s->vm[i], node) != NULL) {
             guest_forget(a->s->vm[i]);
+            boot_record_node_loss(a, a->s->vm[i]);
         }
     }
 }
@@ -51,7 +52,10 @@ int apply_vm_guest(struct apply *a)
     a->s->room += vm->guest != e->num; /* on a change, reconsider VMs that wait for this one to boot */
     vm->guest_ms = vm->guest == e->num ? vm->guest_ms : e->time_ms;
     vm->guest = (uint32_t)e->num;
-    vm->has_agent = vm->has_agent || e->num == GUEST_ANSWERS;
+    if (!vm->has_agent && e->num == GUEST_ANSWERS) {
+        vm->has_agent = true;
+        boot_record_first_agent_reply(vm);
+    }
     vm->guest_at = a->index;
     boot_record_progress(a, vm);
     return 0;

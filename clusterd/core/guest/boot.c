@@ -1,5 +1,7 @@
 #include "core/guest/boot.h"
 
+#include <sys/param.h>
+
 #include "core/age.h"
 
 #define BOOT_MAX_MS 3600000 /* a VM that takes longer was probably repaired, so its time predicts nothing */
@@ -68,6 +70,24 @@ const char *boot_describe_condition(const struct vm *vm, bool awaited_only)
     return vm->has_agent ? "its guest agent responds" : NULL;
 }
 
+/* ---- how long a boot takes ---- */
+
+/* After a crash, the guest repairs its file systems and databases, beside other booting guests and with a
+ * cold cache. So a faster boot since then predicts nothing, but a slower one does. */
+struct boot_estimate boot_estimate_after_crash(const struct vm *vm)
+{
+    const struct vm_boot *boot = &vm->check.boot;
+
+    if (!has_check(vm) && !vm->has_agent) {
+        return (struct boot_estimate){.basis = BOOT_NOT_OBSERVABLE};
+    }
+    if (boot->took_ms == 0) {
+        return (struct boot_estimate){.basis = BOOT_NOT_MEASURED};
+    }
+    return (struct boot_estimate){boot->crash_took_ms != 0 ? BOOT_MEASURED_AFTER_CRASH : BOOT_MEASURED,
+                                  MAX(boot->took_ms, boot->crash_took_ms)};
+}
+
 /* ---- recording a boot ---- */
 
 static void begin_boot(const struct apply *a, struct vm *vm, int64_t started_ms)
@@ -94,14 +114,15 @@ void boot_record_progress(const struct apply *a, struct vm *vm)
     struct vm_boot *boot = &vm->check.boot;
     int64_t took_ms;
 
-    if (!boot->in_progress || !vm_is_ready(a->s, vm)) {
+    if ((!boot->in_progress && !boot->node_lost) || !vm_is_ready(a->s, vm)) {
         return;
     }
     took_ms = age_ms(a->s, a->e->time_ms, boot->started_ms);
     if (boot->started_ms != 0 && took_ms <= BOOT_MAX_MS) {
         boot->took_ms = took_ms > 0 ? (uint32_t)took_ms : 1;
+        boot->crash_took_ms = boot->node_lost ? boot->took_ms : boot->crash_took_ms;
     }
-    boot->in_progress = false;
+    boot->in_progress = boot->node_lost = false;
     boot->started_ms = 0;
 }
 
@@ -113,6 +134,18 @@ void boot_record_passed_check(const struct apply *a, struct vm *vm)
     vm->check.boot.check_passed = vm->check.boot.check_proven = true;
     a->s->room++; /* reconsider the VMs that wait for this one */
     boot_record_progress(a, vm);
+}
+
+void boot_record_first_agent_reply(struct vm *vm)
+{
+    if (!has_check(vm)) { /* so far, a boot has ended when QEMU ran */
+        vm->check.boot.took_ms = vm->check.boot.crash_took_ms = 0;
+    }
+}
+
+void boot_record_node_loss(const struct apply *a, struct vm *vm)
+{
+    vm->check.boot.node_lost = a->s->level >= READY_LEVEL;
 }
 
 void boot_record_exit(struct vm *vm)

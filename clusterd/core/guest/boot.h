@@ -22,9 +22,20 @@ bool boot_needs_check_report(const struct state *s, const struct vm *vm);
  * Returns NULL if it needs nothing. `awaited_only` ignores a check that has never passed. */
 const char *boot_describe_condition(const struct vm *vm, bool awaited_only);
 
+enum boot_basis { BOOT_NOT_OBSERVABLE, BOOT_NOT_MEASURED, BOOT_MEASURED, BOOT_MEASURED_AFTER_CRASH };
+
+struct boot_estimate {
+    enum boot_basis basis; /* a boot can be observed with a check or a guest agent */
+    uint32_t ms;           /* from the start until the VM is ready; 0 unless it is measured */
+};
+
+struct boot_estimate boot_estimate_after_crash(const struct vm *vm);
+
 void boot_record_start(const struct apply *a, struct vm *vm);
 void boot_record_reset(const struct apply *a, struct vm *vm);
 void boot_record_passed_check(const struct apply *a, struct vm *vm);
+void boot_record_first_agent_reply(struct vm *vm);
+void boot_record_node_loss(const struct apply *a, struct vm *vm);
 /* Ends the boot if the VM has become ready. */
 void boot_record_progress(const struct apply *a, struct vm *vm);
 /* The VM has lost its last claim. A saved VM continues where it was. */

@@ -11,17 +11,6 @@
 
 #define RETRY_MS 60000 /* minimum time between two migrations of a VM, because a link may flap */
 
-static bool list_contains_name(const char *list, const char *name, size_t len)
-{
-    for (size_t n; *list != '\0'; list += n + (list[n] == '\n')) {
-        n = strcspn(list, "\n");
-        if (n == len && strncmp(list, name, len) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void uplinks_format_list(const char *list, char out[TEXT_SIZE])
 {
     out[0] = '\0';
@@ -36,7 +25,7 @@ void uplinks_format_list(const char *list, char out[TEXT_SIZE])
 
 bool uplink_is_lost(const struct node *n, const char *network)
 {
-    return list_contains_name(n->uplinks.lost, network, strlen(network));
+    return list_contains_item(n->uplinks.lost, '\n', network);
 }
 
 int apply_node_uplinks(struct apply *a)
@@ -72,7 +61,7 @@ int apply_node_stp(struct apply *a)
 const char *vm_find_network_with_stp_delay(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < vm->networks; i++) {
-        if (list_contains_name(s->node[node].uplinks.delayed, vm->network[i], strlen(vm->network[i]))) {
+        if (list_contains_item(s->node[node].uplinks.delayed, '\n', vm->network[i])) {
             return vm->network[i];
         }
     }

@@ -599,6 +599,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, check.boot.check_proven), .level = READY_LEVEL},
     {MEMBER(vm, check.boot.started_ms), .level = READY_LEVEL},
     {MEMBER(vm, check.boot.took_ms), .level = READY_LEVEL},
+    {MEMBER(vm, check.boot.node_lost), .level = READY_LEVEL},
+    {MEMBER(vm, check.boot.crash_took_ms), .level = READY_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -569,10 +569,10 @@ void drain_decide_vm_move(struct decide *d, const struct vm *vm, const struct op
             decide_node_name(d, drain->node), why);
         return;
     }
-    if (kind == OP_STOP && drain->phase == DRAIN_HOST_DOWN && vm->stops_after != NULL) {
+    if (kind == OP_STOP && drain->phase == DRAIN_HOST_DOWN && vm->stops_after[STOPS_WITH_HOST] != NULL) {
         decide_note(
             d, "the host is shutting down; this VM stops after VM '%s', which depends on it (start_after)",
-            vm->stops_after->name);
+            vm->stops_after[STOPS_WITH_HOST]->name);
         return;
     }
     if (kind == OP_STOP) {

@@ -158,14 +158,16 @@ void decide_step_to_get_vm_running(struct decide *d, const struct vm *vm, const 
 int order_check_start_after_list(struct apply *a, const char *vm_name, const char *list);
 /* Whether `vm` starts after `other`, directly or not. All calls for one entry must name the same `other`. */
 bool order_depends_on(const struct apply *a, const struct vm *vm, const struct vm *other);
-/* Counts a cold start of the VM against the start limits of its volumes, and begins to time its boot. */
-void order_count_start(struct apply *a, struct vm *vm);
+/* Counts a cold start of the VM against the start limits of its volumes. */
+void order_count_start(struct apply *a, const struct vm *vm);
 /* Reverses order_count_start() for a start that left no QEMU running, so that it delays no other VM (L1). */
 void order_uncount_start(struct apply *a, const struct vm *vm, const struct job *j);
 /* These apply the timers DL_ORDER (a start or stop has waited long enough because of start_after) and
  * DL_BOOT (a volume's time window for counting starts has ended). */
 int deadline_expire_start_after_wait(struct apply *a);
 int deadline_renew_volume_start_window(struct apply *a);
+/* Whether a VM that starts after `first` would wait for it now, provided that a node can take `first`. */
+bool order_awaits_dependency(const struct state *s, const struct vm *first);
 /* Returns the first VM that this VM must wait for before it starts, or NULL. d is NULL outside a round of
  * decisions. */
 const struct vm *order_find_awaited_dependency(const struct state *s, const struct decide *d,
@@ -202,9 +204,6 @@ bool order_is_outdated(const struct vm *vm);
 uint32_t order_priority(const struct vm *vm);
 uint32_t order_applied_priority(const struct state *s, const struct vm *vm);
 void order_append_priority_reason(const struct vm *vm, char why[TEXT_SIZE]);
-/* At the start of a round of decisions: sets vm->stops_after while the cluster or any host shuts down, and
- * orders the requested stops (stop_order.h). */
-void order_plan_stops(const struct decide *d);
 
 /* ---- migrate.c: the method and target of a migration ---- */
 

@@ -32,7 +32,33 @@ bool stop_order_holds_op(const struct op *o)
            (o->phase & STOP_ORDERED) != 0;
 }
 
-static void mark_dependencies(const struct state *s, const struct vm *vm, const struct vm *dependent)
+/* Whether the VM's host is shutting down, and the VM will be stopped rather than migrated. */
+static bool stops_with_its_host(const struct decide *d, const struct vm *vm)
+{
+    const struct op *drain = vm->claims != 0 ? decide_node_op(d, vm->claim[0].node, OP_DRAIN) : NULL;
+    const struct op *o = state_op(d->s, vm->op);
+    bool has_no_target = d->open == 0;
+
+    if (drain == NULL || drain->phase == DRAIN_HOST_STAYS || !decide_ready(d, drain->node)) {
+        return false;
+    }
+    if (o != NULL) {
+        return o->kind == OP_STOP || has_no_target;
+    }
+    return has_no_target ? drain_may_shut_down(d, vm, drain) : drain_choose_op_kind(d, vm, drain) == OP_STOP;
+}
+
+static bool is_stopping(const struct decide *d, const struct vm *vm, enum stop_order kind)
+{
+    if (kind == STOPS_ON_REQUEST) {
+        return is_stopping_on_request(d->s, vm) && d->s->node[vm->claim[0].node].state == NODE_ONLINE;
+    }
+    return shutdown_is_active(d->s) ? shutdown_will_stop_vm(d, vm) : stops_with_its_host(d, vm);
+}
+
+/* Makes the VM's dependencies, recursively, stop after VM `dependent`. */
+static void hold_dependencies(const struct state *s, const struct vm *vm, const struct vm *dependent,
+                              enum stop_order kind)
 {
     const char *at = vm->set.start_after;
     char name[NAME_SIZE];
@@ -40,9 +66,23 @@ static void mark_dependencies(const struct state *s, const struct vm *vm, const 
     while (list_next(&at, name)) {
         struct vm *first = state_vm(s, name);
 
-        if (first != NULL && first->stop_awaits == NULL) {
-            first->stop_awaits = dependent;
-            mark_dependencies(s, first, dependent);
+        if (first != NULL && first->stops_after[kind] == NULL) {
+            first->stops_after[kind] = dependent;
+            hold_dependencies(s, first, dependent, kind);
+        }
+    }
+}
+
+static void plan_stops(const struct decide *d, enum stop_order kind)
+{
+    const struct state *s = d->s;
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        s->vm[i]->stops_after[kind] = NULL;
+    }
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i]->set.start_after[0] != '\0' && is_stopping(d, s->vm[i], kind)) {
+            hold_dependencies(s, s->vm[i], s->vm[i], kind);
         }
     }
 }
@@ -57,21 +97,13 @@ static bool holds_any_op(const struct state *s)
     return false;
 }
 
-void stop_order_plan_round(const struct state *s)
+void stop_order_plan_round(const struct decide *d)
 {
-    if (!holds_any_op(s)) {
-        return;
+    if (holds_any_op(d->s)) {
+        plan_stops(d, STOPS_ON_REQUEST);
     }
-    for (unsigned i = 0; i < s->vms; i++) {
-        s->vm[i]->stop_awaits = NULL;
-    }
-    for (unsigned i = 0; i < s->vms; i++) {
-        const struct vm *vm = s->vm[i];
-
-        if (vm->set.start_after[0] != '\0' && is_stopping_on_request(s, vm) &&
-            s->node[vm->claim[0].node].state == NODE_ONLINE) {
-            mark_dependencies(s, vm, vm);
-        }
+    if (d->s->node_ops != 0) {
+        plan_stops(d, STOPS_WITH_HOST);
     }
 }
 
@@ -85,10 +117,12 @@ static bool host_has_deadline(const struct state *s, uint32_t node)
 
 bool stop_order_delays_op(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    if (!stop_order_holds_op(o) || vm->stop_awaits == NULL || host_has_deadline(d->s, vm->claim[0].node)) {
+    const struct vm *dependent = stop_order_holds_op(o) ? vm->stops_after[STOPS_ON_REQUEST] : NULL;
+
+    if (dependent == NULL || host_has_deadline(d->s, vm->claim[0].node)) {
         return false;
     }
     decide_note(d, "VM '%s' depends on this VM (start_after) and stops first; the VM waits at most %s",
-                vm->stop_awaits->name, duration_text(d->s->opt.start_after_timeout_ms).text);
+                dependent->name, duration_text(d->s->opt.start_after_timeout_ms).text);
     return true;
 }

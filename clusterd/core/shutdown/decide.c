@@ -87,11 +87,11 @@ static void decide_stop(struct decide *d, const struct vm *vm)
         decide_note(d, "the cluster is shutting down; the VM's host stops it before powering off");
     } else if (vm_holds_last_copy_of_image(d->s, vm, NULL)) {
         rescue_disks(d, vm);
-    } else if (vm->stops_after != NULL && !d->s->shutdown.late) {
+    } else if (vm->stops_after[STOPS_WITH_HOST] != NULL && !d->s->shutdown.late) {
         decide_note(d,
                     "the cluster is shutting down; this VM stops after VM '%s', which depends on it "
                     "(start_after)",
-                    vm->stops_after->name);
+                    vm->stops_after[STOPS_WITH_HOST]->name);
     } else {
         begin_stop(d, vm);
     }

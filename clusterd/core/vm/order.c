@@ -16,24 +16,10 @@
 #include "core/guest/boot.h"
 #include "core/load/optimize.h"
 #include "core/op/stop_order.h"
-#include "core/shutdown/shutdown.h"
 
 #define CHAIN_MAX 20 /* longest chain of start_after dependencies */
 
 /* ---- the setting start_after ---- */
-
-bool vm_starts_after(const struct vm *vm, const char *name)
-{
-    const char *at = vm->set.start_after;
-    char other[NAME_SIZE];
-
-    while (list_next(&at, other)) {
-        if (strcmp(other, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* The current path of a depth-first search along start_after dependencies. */
 struct dependency_path {
@@ -43,9 +29,9 @@ struct dependency_path {
     uint64_t mark; /* stored in vm->walked for VMs that do not lead to `goal` */
 };
 
-/* Whether following the start_after dependencies in `list` leads back to the VM w->goal (a cycle), or
- * forms a chain longer than CHAIN_MAX. */
-static bool has_cycle_or_long_chain(const struct state *s, struct dependency_path *w, const char *list)
+/* Whether following the start_after dependencies in `list` leads to the VM w->goal. It also returns true if
+ * the path grows longer than CHAIN_MAX. */
+static bool find_dependency_path(const struct state *s, struct dependency_path *w, const char *list)
 {
     char name[NAME_SIZE];
 
@@ -57,7 +43,7 @@ static bool has_cycle_or_long_chain(const struct state *s, struct dependency_pat
         }
         w->vm[w->n++] = vm;
         if (strcmp(name, w->goal) == 0 || w->n > CHAIN_MAX ||
-            has_cycle_or_long_chain(s, w, vm->set.start_after)) {
+            find_dependency_path(s, w, vm->set.start_after)) {
             return true;
         }
         w->n--;
@@ -87,7 +73,7 @@ int order_check_start_after_list(struct apply *a, const char *vm_name, const cha
             return a->out->rc;
         }
     }
-    if (has_cycle_or_long_chain(a->s, &w, list)) {
+    if (find_dependency_path(a->s, &w, list)) {
         format_dependency_chain(&w, text, sizeof text);
         (void)reject(a, RC_REFUSED,
                      w.n > CHAIN_MAX ? "start_after: the chain of dependencies is too long: %s%s"
@@ -103,7 +89,7 @@ bool order_depends_on(const struct apply *a, const struct vm *vm, const struct v
 {
     struct dependency_path w = {.goal = other->name, .mark = a->index};
 
-    return has_cycle_or_long_chain(a->s, &w, vm->set.start_after);
+    return find_dependency_path(a->s, &w, vm->set.start_after);
 }
 
 void order_forget(struct state *s, const char *name)
@@ -113,7 +99,7 @@ void order_forget(struct state *s, const char *name)
         const char *at = vm->set.start_after;
         char kept[OPTION_TEXT_SIZE] = "", other[NAME_SIZE];
 
-        if (!vm_starts_after(vm, name)) {
+        if (!list_contains(vm->set.start_after, name)) {
             continue;
         }
         while (list_next(&at, other)) {
@@ -160,6 +146,11 @@ static bool may_start_soon(const struct decide *d, const struct vm *vm)
            (!vm_cannot_start_now(d, vm) || power_find_sleeping_node_for_vm(d, vm) != 0);
 }
 
+bool order_awaits_dependency(const struct state *s, const struct vm *first)
+{
+    return !vm_counts_as_ready(s, first) && is_expected_to_run(s, first);
+}
+
 const struct vm *order_find_awaited_dependency(const struct state *s, const struct decide *d,
                                                const struct vm *vm)
 {
@@ -169,8 +160,7 @@ const struct vm *order_find_awaited_dependency(const struct state *s, const stru
     while (start_after_applies(s, vm) && list_next(&at, name)) {
         const struct vm *first = state_vm(s, name);
 
-        if (first != NULL && !vm_counts_as_ready(s, first) && is_expected_to_run(s, first) &&
-            (d == NULL || may_start_soon(d, first))) {
+        if (first != NULL && order_awaits_dependency(s, first) && (d == NULL || may_start_soon(d, first))) {
             return first;
         }
     }
@@ -272,60 +262,7 @@ void order_append_priority_reason(const struct vm *vm, char why[TEXT_SIZE])
     }
 }
 
-/* ---- stop order ---- */
-
-/* Whether the VM's host is shutting down, and the VM will be stopped rather than migrated. */
-static bool stops_with_its_host(const struct decide *d, const struct vm *vm)
-{
-    const struct op *drain = vm->claims != 0 ? decide_node_op(d, vm->claim[0].node, OP_DRAIN) : NULL;
-    const struct op *o = state_op(d->s, vm->op);
-    bool has_no_target = d->open == 0;
-
-    if (drain == NULL || drain->phase == DRAIN_HOST_STAYS || !decide_ready(d, drain->node)) {
-        return false;
-    }
-    if (o != NULL) {
-        return o->kind == OP_STOP || has_no_target;
-    }
-    return has_no_target ? drain_may_shut_down(d, vm, drain) : drain_choose_op_kind(d, vm, drain) == OP_STOP;
-}
-
-/* Makes the VM's dependencies, recursively, stop after VM `dependent`. */
-static void hold_dependencies(const struct state *s, const struct vm *vm, const struct vm *dependent)
-{
-    const char *at = vm->set.start_after;
-    char name[NAME_SIZE];
-
-    while (list_next(&at, name)) {
-        struct vm *first = state_vm(s, name);
-
-        if (first != NULL && first->stops_after == NULL) {
-            first->stops_after = dependent;
-            hold_dependencies(s, first, dependent);
-        }
-    }
-}
-
-void order_plan_stops(const struct decide *d)
-{
-    const struct state *s = d->s;
-
-    stop_order_plan_round(s);
-    if (s->node_ops == 0) {
-        return;
-    }
-    for (unsigned i = 0; i < s->vms; i++) {
-        s->vm[i]->stops_after = NULL;
-    }
-    for (unsigned i = 0; i < s->vms; i++) {
-        const struct vm *vm = s->vm[i];
-
-        if (vm->set.start_after[0] != '\0' &&
-            (shutdown_is_active(s) ? shutdown_will_stop_vm(d, vm) : stops_with_its_host(d, vm))) {
-            hold_dependencies(s, vm, vm);
-        }
-    }
-}
+/* ---- the timeout ---- */
 
 int deadline_expire_start_after_wait(struct apply *a)
 {
@@ -454,9 +391,8 @@ static void begin_start_count_window(struct apply *a, struct volume *v)
     v->starts_ms = a->s->time_ms;
 }
 
-void order_count_start(struct apply *a, struct vm *vm)
+void order_count_start(struct apply *a, const struct vm *vm)
 {
-    boot_record_start(a, vm);
     for (unsigned i = 0; !LEGACY_BELOW(a->s, 6) && i < vm->disks; i++) {
         struct volume *v = (struct volume *)(uintptr_t)volume_if_first_vm_disk_on_it(a->s, vm, i);
 

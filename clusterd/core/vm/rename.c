@@ -92,7 +92,7 @@ static int check_dependents(struct apply *a, const struct vm *vm, const char *na
     for (unsigned i = 0; i < a->s->vms; i++) {
         const struct vm *other = a->s->vm[i];
 
-        if (vm_starts_after(other, vm->name) &&
+        if (list_contains(other->set.start_after, vm->name) &&
             !replace_in_list(other->set.start_after, vm->name, name, list)) {
             return reject(a, RC_REFUSED, "the setting start_after of VM '%s' would exceed %d characters",
                           other->name, OPTION_TEXT_SIZE - 1);
@@ -134,7 +134,8 @@ static void rename_in_state(struct state *s, struct vm *vm, const char *name)
     for (unsigned i = 0; i < s->vms; i++) {
         struct vm_settings *set = &s->vm[i]->set;
 
-        if (vm_starts_after(s->vm[i], vm->name) && replace_in_list(set->start_after, vm->name, name, list)) {
+        if (list_contains(set->start_after, vm->name) &&
+            replace_in_list(set->start_after, vm->name, name, list)) {
             text_copy(set->start_after, sizeof set->start_after, list);
         }
     }
