@@ -58,6 +58,8 @@ CLUSTERD_NEED([YAML], [yaml-0.1], [libyaml-dev])
 CLUSTERD_NEED([NBD], [libnbd >= 1.6], [libnbd-dev])
 CLUSTERD_NEED([XSLT], [libxslt], [libxslt1-dev])
 CLUSTERD_NEED([GNUTLS], [gnutls], [libgnutls28-dev])
+CLUSTERD_NEED([HOGWEED], [hogweed nettle gmp], [nettle-dev])
+CLUSTERD_NEED([MHD], [libmicrohttpd >= 0.9.75], [libmicrohttpd-dev])
 CLUSTERD_NEED([FENCING], [pacemaker-fencing pacemaker-lrmd], [pacemaker-dev])
 dnl `config import pacemaker` evaluates the rules of a CIB with Pacemaker's library.
 PKG_CHECK_MODULES([PE_STATUS], [pacemaker-pe_rules >= 2.1], [have_pe_status=yes], [have_pe_status=no])

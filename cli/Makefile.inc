@@ -9,6 +9,7 @@ noinst_LIBRARIES += libcli.a
 libcli_a_SOURCES = \
 	cli/cli.h \
 	cli/cmd/alert.c \
+	cli/cmd/api.c \
 	cli/cmd/arm.c \
 	cli/cmd/available.c cli/cmd/available.h \
 	cli/cmd/backup.c \

@@ -27,7 +27,8 @@ const struct cli_handler *const cli_handlers[] = {
     cmd_commands,   cmd_vm_rename,
     cmd_vm_power,   cmd_vlan,
     cmd_upload,     cmd_vm_device_settings,
-    cmd_token,      NULL,
+    cmd_token,      cmd_api,
+    NULL,
 };
 
 const struct cli_handler *cli_handler_find(const char *name)

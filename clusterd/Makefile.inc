@@ -1,6 +1,7 @@
 noinst_LIBRARIES += libcommon.a
 libcommon_a_SOURCES = \
 	clusterd/common/agent_protocol.h \
+	clusterd/common/api.h \
 	clusterd/common/buf.c clusterd/common/buf.h \
 	clusterd/common/cleanup.h \
 	clusterd/common/clock.h \
@@ -69,3 +70,4 @@ include clusterd/pki/Makefile.inc
 include clusterd/shell/Makefile.inc
 include clusterd/service/Makefile.inc
 include clusterd/adapters/Makefile.inc
+include clusterd/api/Makefile.inc

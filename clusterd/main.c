@@ -5,6 +5,7 @@
 #include "service/backup.h"
 #include "service/request.h"
 #include "adapters/net/addresses.h"
+#include "adapters/api_server.h"
 #include "adapters/conf.h"
 #include "adapters/consoles.h"
 #include "adapters/contact_file.h"
@@ -82,6 +83,7 @@ struct daemon {
     struct watch *watch;
     struct guest_events *guest_events;
     struct consoles *consoles;
+    struct api_server *api;
     struct shell *shell; /* NULL while we wait for corosync */
     struct request_ctx command;
     GMainLoop *loop;
@@ -192,6 +194,11 @@ static const struct state *on_state_wanted(void *ctx)
     const struct daemon *d = ctx;
 
     return d->shell ? shell_state(d->shell) : NULL;
+}
+
+static const struct options *on_options_wanted(void *ctx)
+{
+    return &on_state_wanted(ctx)->opt;
 }
 
 static void on_packet_problems(void *ctx, const struct packet_problems *problems)
@@ -538,6 +545,8 @@ static int take_part(struct daemon *d, struct err *err)
     d->command.migration_uri = d->conf.migration_uri;
     d->consoles = consoles_new(CLUSTERD_CONSOLE_PROGRAM, d->conf.hypervisor, CONSOLE_PORT);
     consoles_init_port(d->consoles, &d->command.console);
+    d->api = api_server_new(&(struct api_server_config){CLUSTERD_API_PROGRAM, d->info.name, &d->ports.clock,
+                                                        on_options_wanted, d});
     d->command.runs_workers = true;
     d->watch = watch_new(d->conf.libvirt_run_dir, on_look, d);
     watch_below(d->watch, LIBVIRT_STATE_DIR "/snapshot");
@@ -690,6 +699,7 @@ static void finish(struct daemon *d)
     watch_free(d->watch);
     guest_events_free(d->guest_events);
     consoles_free(d->consoles);
+    api_server_free(d->api);
     store_worker_stop(d->store);
     shell_free(d->shell);
     witness_disk_free(d->witness);
@@ -733,6 +743,7 @@ static int prepare(struct daemon *d, struct err *err)
             log_warning("%s", d->conf.warning[i]);
         }
         d->identity = identity_new();
+        ipc.api_user = identity_api_user(d->identity);
         d->ipc = ipc_new(&ipc, err);
         rc = d->ipc ? 0 : err->rc;
     }

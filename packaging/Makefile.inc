@@ -20,7 +20,7 @@ dist_prometheus_DATA = packaging/prometheus/clusterd.rules.yml
 grafanadir = $(pkgdatadir)/grafana
 dist_grafana_DATA = packaging/grafana/clusterd.json
 
-# The group whose members have read-only access to the cluster.
+# The group whose members have read-only access to the cluster, and the API's user.
 sysusersdir = $(prefix)/lib/sysusers.d
 dist_sysusers_DATA = packaging/sysusers.d/clusterd.conf
 

@@ -19,6 +19,7 @@ include tests/agents/Makefile.inc
 include tests/replica/Makefile.inc
 include tests/cli/Makefile.inc
 include tests/schema/Makefile.inc
+include tests/api/Makefile.inc
 include tests/cockpit/Makefile.inc
 include tests/compat/Makefile.inc
 include tests/fuzz/Makefile.inc

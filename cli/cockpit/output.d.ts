@@ -34,6 +34,11 @@ interface AlertTested {
     tested: string;
 }
 
+interface ApiAuthority {
+    /** In PEM format. */
+    certificate: string;
+}
+
 interface ApplicationCheck {
     probe: string;
     state: "passed" | "failed" | null;
@@ -2292,6 +2297,7 @@ interface CallForDocument {
     (...words: ["alert", "list", ...string[]]): Promise<Printed<AlertList>>;
     (...words: ["alert", "remove", ...string[]]): Promise<Printed<Removed>>;
     (...words: ["alert", "test", ...string[]]): Promise<Printed<AlertTested>>;
+    (...words: ["api", "ca", ...string[]]): Promise<Printed<ApiAuthority>>;
     (...words: ["balance", "--dry-run", ...string[]]): Promise<Printed<BalanceProposal>>;
     (...words: ["cluster", "create", ...string[]]): Promise<Printed<Quorum>>;
     (...words: ["cluster", "join", ...string[]]): Promise<Printed<Setup>>;

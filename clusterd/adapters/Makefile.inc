@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libadapters.a
 libadapters_a_SOURCES = \
 	clusterd/common/hugepages.c clusterd/common/hugepages.h \
+	clusterd/adapters/api_server.c clusterd/adapters/api_server.h \
 	clusterd/adapters/conf.c clusterd/adapters/conf.h \
 	clusterd/adapters/conf_text.c clusterd/adapters/conf_text.h \
 	clusterd/adapters/consoles.c clusterd/adapters/consoles.h \
@@ -76,7 +77,7 @@ clusterd_clusterd_SOURCES = clusterd/main.c clusterd/command_line.c clusterd/com
 	clusterd/dump.c clusterd/dump.h \
 	clusterd/observer.c clusterd/observer.h clusterd/replay.c clusterd/replay.h
 clusterd_clusterd_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths) -DCLUSTERD_CONSOLE_PROGRAM='"$(pkglibexecdir)/console"' \
-	-DCLUSTERD_WEBHOOK_PROGRAM='"$(pkglibexecdir)/webhook"'
+	-DCLUSTERD_WEBHOOK_PROGRAM='"$(pkglibexecdir)/webhook"' -DCLUSTERD_API_PROGRAM='"$(pkglibexecdir)/clusterd-api"'
 clusterd_clusterd_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(JSON_CFLAGS) $(SYSTEMD_CFLAGS)
 clusterd_clusterd_LDADD = libservice.a libcommands.a libdomain.a libadapters.a libjson.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) \
 	$(GLIB_LIBS) $(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(CMAP_LIBS) $(VOTEQUORUM_LIBS) $(COROSYNC_LIBS) $(SQLITE_LIBS) \

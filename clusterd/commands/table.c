@@ -49,6 +49,7 @@ const struct command_group command_groups[] = {
     {.name = "option", .summary = "cluster-wide options", .commands = option_commands},
     {.name = "role", .summary = "access rights", .commands = role_commands},
     {.name = "token", .summary = "tokens for programs", .commands = token_commands},
+    {.name = "api", .summary = "the HTTPS API", .commands = api_commands},
     {.name = "config", .summary = "the configuration as XML", .commands = config_commands},
     {.commands = reference_commands},
     {.commands = NULL},

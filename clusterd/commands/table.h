@@ -46,6 +46,7 @@ extern const struct command metrics_commands[];
 extern const struct command role_commands[];
 /* table_token.c */
 extern const struct command token_commands[];
+extern const struct command api_commands[];
 
 /* table_setup.c */
 extern const struct command cluster_commands[];

@@ -1,4 +1,4 @@
-/* table_token.c - the commands for the tokens of programs. */
+/* table_token.c - the commands for programs' tokens and the HTTPS API. */
 #include "commands/table.h"
 
 #include "core/token.h"
@@ -22,5 +22,14 @@ const struct command token_commands[] = {
      .summary = "revoke a token",
      .details = "Its next request is refused. Operations that it has begun continue.",
      .arg = {{.word = "NAME", .type = ARG_TOKEN, .key = "token", .needed = ALWAYS}}},
+    {.name = NULL},
+};
+
+const struct command api_commands[] = {
+    {.name = "api ca", .level = ACCESS_VIEW,
+     .summary = "print the certificate that the API's clients must trust",
+     .details = "It is the same on all nodes. The command waits until this node serves the API, which the "
+                "cluster option api turns on. See docs/api.md.",
+     .local = true},
     {.name = NULL},
 };

@@ -10,25 +10,20 @@
 #include <time.h>
 
 #include "common/rc.h"
+#include "pki/certificate.h"
 
 #define DAY     86400L
 #define CA_DAYS 10950L /* 30 years, because a new CA needs new certificates on all hosts */
 /* Ten years. Hosts renew their certificates long before they expire (agents/host/certificates.c). */
 #define HOST_DAYS 3650L
 
-#define SERIAL_BYTES 16
-#define END          "-----END "
-#define END_OF_END   "-----\n"
+#define END        "-----END "
+#define END_OF_END "-----\n"
 
 /* The CAs' common names, which identify a certificate as issued by clusterd. */
 static const char *const authority[PKI_PARTS] = {"clusterd hosts CA", "clusterd migrations CA"};
 
-struct cert_and_key {
-    gnutls_x509_privkey_t key;
-    gnutls_x509_crt_t cert;
-};
-
-static int set_creation_error(struct err *err, const char *object_name, int gnutls_rc)
+int set_creation_error(struct err *err, const char *object_name, int gnutls_rc)
 {
     return err_set(err, gnutls_rc == GNUTLS_E_MEMORY_ERROR ? RC_NO_MEMORY : RC_FAILED, "cannot create %s: %s",
                    object_name, gnutls_strerror(gnutls_rc));
@@ -39,34 +34,38 @@ static int set_subject_name_field(gnutls_x509_crt_t cert, const char *oid, const
     return gnutls_x509_crt_set_dn_by_oid(cert, oid, 0, text, (unsigned)strlen(text));
 }
 
-/* Generates a key and sets the fields that all certificates share: a random serial number, the subject and
- * the validity period. */
-static int generate_key_and_init_certificate(struct cert_and_key *out, const char *org,
-                                             const char *common_name, long valid_days)
+int init_certificate(struct cert_and_key *out, const char *org, const char *common_name, time_t from,
+                     time_t until)
 {
-    time_t now = time(NULL);
     unsigned char serial[SERIAL_BYTES] = {0};
-    int rc = gnutls_x509_privkey_init(&out->key);
+    int rc = gnutls_x509_crt_init(&out->cert);
 
-    rc = rc == 0 ? gnutls_x509_crt_init(&out->cert) : rc;
-    rc = rc == 0 ? gnutls_x509_privkey_generate(out->key, GNUTLS_PK_ECDSA,
-                                                GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0)
-                 : rc;
     rc = rc == 0 ? gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof serial) : rc;
     /* Makes the serial number positive, and of constant length. */
     serial[0] = (unsigned char)((serial[0] & 0x3f) | 0x40);
     rc = rc == 0 ? gnutls_x509_crt_set_version(out->cert, 3) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_serial(out->cert, serial, sizeof serial) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_key(out->cert, out->key) : rc;
-    /* Backdated, so that hosts with slow clocks accept the certificate immediately. */
-    rc = rc == 0 ? gnutls_x509_crt_set_activation_time(out->cert, now - DAY) : rc;
-    rc = rc == 0 ? gnutls_x509_crt_set_expiration_time(out->cert, now + valid_days * DAY) : rc;
+    rc = rc == 0 ? gnutls_x509_crt_set_activation_time(out->cert, from) : rc;
+    rc = rc == 0 ? gnutls_x509_crt_set_expiration_time(out->cert, until) : rc;
     rc = rc == 0 ? set_subject_name_field(out->cert, GNUTLS_OID_X520_ORGANIZATION_NAME, org) : rc;
     return rc == 0 ? set_subject_name_field(out->cert, GNUTLS_OID_X520_COMMON_NAME, common_name) : rc;
 }
 
-/* Sets the key identifiers, which are needed to build a chain when two CAs have the same name. */
-static int set_key_identifiers(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
+int generate_key_and_init_certificate(struct cert_and_key *out, const char *org, const char *common_name,
+                                      long valid_days)
+{
+    const time_t now = time(NULL);
+    int rc = gnutls_x509_privkey_init(&out->key);
+
+    rc = rc == 0 ? gnutls_x509_privkey_generate(out->key, GNUTLS_PK_ECDSA,
+                                                GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0)
+                 : rc;
+    /* Backdated, so that hosts with slow clocks accept the certificate immediately. */
+    return rc == 0 ? init_certificate(out, org, common_name, now - DAY, now + valid_days * DAY) : rc;
+}
+
+int set_key_identifiers(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
 {
     unsigned char id[64];
     size_t size = sizeof id;
@@ -104,7 +103,7 @@ static int append_pem(char **text, gnutls_datum_t *pem)
     return all != NULL ? 0 : GNUTLS_E_MEMORY_ERROR;
 }
 
-static int export_pem(const struct cert_and_key *m, struct pki_pair *out)
+int export_pem(const struct cert_and_key *m, struct pki_pair *out)
 {
     gnutls_datum_t pem;
     int rc = gnutls_x509_crt_export2(m->cert, GNUTLS_X509_FMT_PEM, &pem);
@@ -116,7 +115,7 @@ static int export_pem(const struct cert_and_key *m, struct pki_pair *out)
     return rc == 0 ? append_pem(&out->key, &pem) : rc;
 }
 
-static void cert_and_key_fini(struct cert_and_key *m)
+void cert_and_key_fini(struct cert_and_key *m)
 {
     gnutls_x509_crt_deinit(m->cert);
     gnutls_x509_privkey_deinit(m->key);
@@ -152,10 +151,8 @@ int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err)
 
 /* ---- host certificates ---- */
 
-/* Loads into m the libvirt or the QEMU certificate, as `part` selects, from the PEM text `cert`. Also
- * loads its private key unless `key` is NULL. */
-static int load_libvirt_or_qemu_cert_and_key(const char *cert, const char *key, enum pki_part part,
-                                             struct cert_and_key *m)
+int load_libvirt_or_qemu_cert_and_key(const char *cert, const char *key, enum pki_part part,
+                                      struct cert_and_key *m)
 {
     char *c = pki_extract_libvirt_or_qemu_pem(cert, part),
          *k = key != NULL ? pki_extract_libvirt_or_qemu_pem(key, part) : NULL;
@@ -173,7 +170,7 @@ static int load_libvirt_or_qemu_cert_and_key(const char *cert, const char *key, 
 
 /* Adds a subject alternative name of the right type, because libvirt matches IP addresses and DNS names
  * separately. */
-static int add_subject_alt_name(gnutls_x509_crt_t cert, const char *name)
+int add_subject_alt_name(gnutls_x509_crt_t cert, const char *name)
 {
     unsigned char a[sizeof(struct in6_addr)];
     unsigned size = 0;
@@ -202,9 +199,8 @@ static int set_key_usage(gnutls_x509_crt_t cert)
     return rc == 0 ? gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_CLIENT, 0) : rc;
 }
 
-/* Reads the cluster's name from the CA's subject. It uses the raw value, because GnuTLS escapes special
- * characters in formatted names. */
-static int read_cluster_name(gnutls_x509_crt_t ca, char *out, size_t size)
+/* Uses the raw value, because GnuTLS escapes special characters in formatted names. */
+int read_cluster_name(gnutls_x509_crt_t ca, char *out, size_t size)
 {
     gnutls_x509_dn_t dn;
     gnutls_x509_ava_st org;

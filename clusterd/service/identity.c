@@ -37,6 +37,11 @@ void identity_free(struct identity *id)
     }
 }
 
+uid_t identity_api_user(const struct identity *id)
+{
+    return id->api_user;
+}
+
 static bool peer_is_in_group(const struct ipc_peer *peer, gid_t gid)
 {
     for (size_t i = 0; i < peer->groups; i++) {

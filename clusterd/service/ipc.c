@@ -18,7 +18,9 @@
 /* Sockets of other users, including those without a handshake. Users who are not admitted count as one. */
 #define IPC_USER_MAX     16
 #define IPC_ADMITTED_MAX 128
-#define IPC_PENDING_MAX  16 /* unanswered requests per client of root; other clients are limited to 1 */
+#define IPC_API_MAX      256 /* more than the commands of one token can open (api/admission.c) */
+#define IPC_API_PAUSE    3   /* times the duration of the last request */
+#define IPC_PENDING_MAX  16  /* unanswered requests per client of root; other clients are limited to 1 */
 #define IPC_RETRY_MS     2
 #define IPC_RETRIES_MAX  15000 /* send retries before a client that does not read is disconnected */
 
@@ -34,6 +36,7 @@ struct client {
     unsigned retries;
     guint drop; /* ID of the GLib idle callback that will disconnect the client, or 0 */
     bool evicted;
+    GBytes *queued;    /* a request of the API's user that waits for its turn, or NULL */
     int64_t active_ms; /* when it last connected, sent a request, or accepted a part of a response */
 };
 
@@ -50,6 +53,9 @@ struct ipc {
     GHashTable *clients; /* the set of all struct client */
     unsigned root_clients;
     uint64_t requests;
+    GQueue api_turns; /* of the clients that have a queued request */
+    guint api_timer;
+    int64_t api_resume_us;
 };
 
 /* ---- disconnecting ---- */
@@ -158,6 +164,11 @@ static int admit_peer(int fd)
     return rc;
 }
 
+static bool is_api_user(const struct ipc *ipc, uid_t uid)
+{
+    return uid != 0 && uid == ipc->c.api_user;
+}
+
 /* Limits the sockets of non-root users. libqb waits indefinitely for a client's handshake before it calls
  * on_connection_accept(). A user could otherwise lock out the others, or exhaust the daemon's descriptors so
  * that no agent could start. */
@@ -176,9 +187,11 @@ static bool reserve_socket(int fd)
     g_hash_table_iter_init(&i, the_ipc->owners);
     while (g_hash_table_iter_next(&i, NULL, &other)) {
         own += GPOINTER_TO_UINT(other) == owner;
-        admitted += GPOINTER_TO_UINT(other) != STRANGER;
+        admitted += GPOINTER_TO_UINT(other) != STRANGER && !is_api_user(the_ipc, GPOINTER_TO_UINT(other));
     }
-    if (own >= IPC_USER_MAX || (owner != STRANGER && admitted >= IPC_ADMITTED_MAX)) {
+    if (is_api_user(the_ipc, owner)
+            ? own >= IPC_API_MAX
+            : own >= IPC_USER_MAX || (owner != STRANGER && admitted >= IPC_ADMITTED_MAX)) {
         if (owner != STRANGER) {
             evict_idle_clients(the_ipc, own >= IPC_USER_MAX ? owner : STRANGER);
         }
@@ -322,6 +335,8 @@ static int32_t on_connection_closed(qb_ipcs_connection_t *c)
         if (cl->drop) {
             (void)g_source_remove(cl->drop);
         }
+        (void)g_queue_remove(&cl->ipc->api_turns, cl);
+        g_bytes_unref(cl->queued);
         g_queue_clear_full(&cl->out, (GDestroyNotify)g_bytes_unref);
         (void)g_hash_table_remove(cl->ipc->clients, cl);
         cl->ipc->root_clients -= cl->peer.uid == 0;
@@ -435,12 +450,54 @@ void ipc_answer(struct ipc *ipc, uint64_t request, const char *text)
 
 /* ---- requests ---- */
 
+static void handle_request(struct client *cl, const char *text, size_t len)
+{
+    struct ipc *ipc = cl->ipc;
+    const uint64_t id = ++ipc->requests;
+    uint64_t *request = g_new(uint64_t, 1);
+
+    *request = id;
+    (void)g_hash_table_insert(ipc->pending, request, cl);
+    ipc->c.handle(ipc->c.ctx, text, len, id, &cl->peer);
+}
+
+static void schedule_api_turn(struct ipc *ipc);
+
+static gboolean on_api_turn(gpointer data)
+{
+    struct ipc *ipc = data;
+    struct client *cl = g_queue_pop_head(&ipc->api_turns);
+
+    ipc->api_timer = 0;
+    if (cl != NULL) {
+        g_autoptr(GBytes) request = g_steal_pointer(&cl->queued);
+        const int64_t begin_us = g_get_monotonic_time();
+        int64_t took_us;
+
+        handle_request(cl, g_bytes_get_data(request, NULL), g_bytes_get_size(request));
+        took_us = g_get_monotonic_time() - begin_us;
+        ipc->api_resume_us = MAX(ipc->api_resume_us, begin_us) + (1 + IPC_API_PAUSE) * took_us;
+    }
+    schedule_api_turn(ipc);
+    return G_SOURCE_REMOVE;
+}
+
+/* Pauses below a millisecond add up in api_resume_us. */
+static void schedule_api_turn(struct ipc *ipc)
+{
+    const int64_t pause_ms = (ipc->api_resume_us - g_get_monotonic_time()) / 1000;
+
+    if (ipc->api_timer == 0 && !g_queue_is_empty(&ipc->api_turns)) {
+        ipc->api_timer = g_timeout_add((guint)MAX(pause_ms, 0), on_api_turn, ipc);
+    }
+}
+
 static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t size)
 {
     struct client *cl = qb_ipcs_context_get(c);
     const struct qb_ipc_request_header *head = data;
     struct ipc *ipc = the_ipc;
-    uint64_t id, *request;
+    size_t len;
 
     if (!cl || (cl->drop && !cl->evicted)) {
         return 0;
@@ -452,11 +509,15 @@ static int32_t on_client_request(qb_ipcs_connection_t *c, void *data, size_t siz
         schedule_disconnect(cl); /* rather than return an error, which would only make libqb retry */
         return 0;
     }
-    request = g_new(uint64_t, 1);
-    *request = id = ++ipc->requests;
-    (void)g_hash_table_insert(ipc->pending, request, cl);
     cl->flight++;
-    ipc->c.handle(ipc->c.ctx, (const char *)(head + 1), (size_t)head->size - sizeof *head, id, &cl->peer);
+    len = (size_t)head->size - sizeof *head;
+    if (is_api_user(ipc, cl->peer.uid) && len > 0) {
+        cl->queued = g_bytes_new(head + 1, len);
+        g_queue_push_tail(&ipc->api_turns, cl);
+        schedule_api_turn(ipc);
+    } else {
+        handle_request(cl, (const char *)(head + 1), len);
+    }
     return 0;
 }
 
@@ -509,6 +570,8 @@ void ipc_free(struct ipc *ipc)
     if (ipc->service) {
         qb_ipcs_destroy(ipc->service);
     }
+    g_clear_handle_id(&ipc->api_timer, g_source_remove);
+    g_queue_clear(&ipc->api_turns);
     g_hash_table_destroy(ipc->pending);
     g_hash_table_destroy(ipc->clients);
     g_hash_table_destroy(ipc->owners);

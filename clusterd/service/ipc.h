@@ -8,6 +8,9 @@
  *
  * Root has connections of its own. When the connections run out, idle clients and those that do not fetch
  * their answer are evicted. A client that waits for the daemon never is.
+ *
+ * The HTTPS API's user has connections of its own too. Its requests are handled one at a time, and get at
+ * most a quarter of the daemon's time, so that no number of them delays a failover by more than a third.
  */
 #ifndef CLUSTERD_SERVICE_IPC_H
 #define CLUSTERD_SERVICE_IPC_H
@@ -36,6 +39,7 @@ struct ipc_config {
     /* A request (not terminated). Its answer comes by ipc_answer(), from inside this call or later. */
     void (*handle)(void *ctx, const char *data, size_t len, uint64_t request, const struct ipc_peer *peer);
     void *ctx;
+    uid_t api_user; /* 0: none */
 };
 
 struct ipc *ipc_new(const struct ipc_config *c, struct err *err);

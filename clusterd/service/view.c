@@ -216,7 +216,9 @@ static void find_user_of_event(const struct history_row *row, char user[LOGIN_SI
 
     user[0] = '\0';
     if (strncmp(row->why, HISTORY_REQUESTED_BY, prefix) == 0) {
-        login_get_requester(row->why + prefix, strcspn(row->why + prefix, ":"), user);
+        const char *by = row->why + prefix, *reason = strstr(by, ": "); /* "token:NAME" has a colon too */
+
+        login_get_requester(by, reason != NULL ? (size_t)(reason - by) : strlen(by), user);
     } else if (forced != NULL && strcmp(row->kind, event_key(EV_QUORUM_FORCED)) == 0) {
         login_get_requester(row->text, (size_t)(forced - row->text), user);
     }

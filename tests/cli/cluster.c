@@ -122,7 +122,7 @@ static gboolean flush_stores(gpointer unused)
 
 int main(int argc, char **argv)
 {
-    const struct ipc_config config = {.name = IPC_NAME, .admit = admit, .handle = handle};
+    struct ipc_config config = {.name = IPC_NAME, .admit = admit, .handle = handle};
     struct err err = ERR_INIT;
     GMainLoop *loop;
     GIOChannel *in;
@@ -147,6 +147,7 @@ int main(int argc, char **argv)
                                .hypervisor = "test:///",
                                .migration_uri = "test://%s/"};
     identity = identity_new();
+    config.api_user = identity_api_user(identity);
     ipc = ipc_new(&config, &err);
     if (ipc == NULL) {
         (void)fprintf(stderr, "%s\n", err.msg);

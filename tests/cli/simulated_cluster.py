@@ -12,6 +12,7 @@ PATIENCE_S = 60
 
 # olga may view, otto may not, and wendy has the roles that a test gives to the group webops.
 USERS = "olga:x:64010:100::/:/bin/sh\notto:x:64011:100::/:/bin/sh\nwendy:x:64012:100::/:/bin/sh\n"
+USERS += "clusterd-api:x:64020:64020::/:/bin/sh\n"
 GROUPS = "clusterd:x:64001:olga\nwebops:x:64002:wendy\n"
 # Mounting clusterctl lets those users run it, wherever the build is.
 START = """mount --bind passwd /etc/passwd; mount --bind group /etc/group; mount --bind "$0/clusterctl" bin/clusterctl

@@ -276,3 +276,9 @@ tests_fuzz_fuzz_esxi_LDADD = libimport.a
 
 # The script replay is not made from replay.c, as a built-in rule of make assumes when that file is newer.
 tests/fuzz/replay: ;
+
+noinst_PROGRAMS += tests/fuzz/fuzz_api
+tests_fuzz_fuzz_api_SOURCES = tests/fuzz/fuzz_api.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_api_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
+tests_fuzz_fuzz_api_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_api_LDADD = $(api_libraries)

@@ -56,6 +56,7 @@ PARTS = [
      "unshare -m sh -ec 'mount -t tmpfs -o size=32M x /dev/shm; FLIP_STEP=7 build/run/tests/unit/test_store_damage'"),
     ("kills", 10, CODE, "for one in store_killed cycle backup; do make -C build/run -s -j2 tests/replica/test_$one && "
      "build/run/tests/replica/test_$one all || exit 1; done"),
+    ("openapi", 2, [*PRODUCT, *NO_DOCS, "tests/api"], "tests/api/validate"),
     ("nfs", 2, [*PRODUCT, *NO_DOCS, "tests/nfs"], "tests/nfs/run"),
     ("drbd", 2, [*PRODUCT, *NO_DOCS, "tests/drbd", "tests/nfs/machine.sh"], "tests/drbd/run"),
     ("reservations", 3, [*PRODUCT, *NO_DOCS, "tests/reservations", "tests/nfs/machine.sh"], "tests/reservations/run"),

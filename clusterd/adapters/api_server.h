@@ -1,0 +1,25 @@
+/*
+ * api_server.h - runs clusterd-api (api/main.c) while the cluster option `api` is set, and keeps its
+ * certificate current. The daemon itself handles neither TLS nor HTTP.
+ */
+#ifndef CLUSTERD_ADAPTERS_API_SERVER_H
+#define CLUSTERD_ADAPTERS_API_SERVER_H
+
+#include "core/options.h"
+#include "ports/ports.h"
+
+struct api_server;
+
+/* All members are borrowed. */
+struct api_server_config {
+    const char *program, *node;
+    const struct clock_port *clock;
+    const struct options *(*options)(void *ctx);
+    void *ctx;
+};
+
+struct api_server *api_server_new(const struct api_server_config *c);
+/* The server exits too. NULL is legal. */
+void api_server_free(struct api_server *a);
+
+#endif

@@ -1,0 +1,2 @@
+TESTS += tests/api/server
+EXTRA_DIST += tests/api/latency tests/api/served.py tests/api/server tests/api/validate
