@@ -18,8 +18,9 @@ DISK_SIZE = "1G"
 SERVICE = "[Install]\nWantedBy=multi-user.target\n[Service]\nRestart=always\nExecStart="
 FILES = {
     "etc/systemd/system/shell.service": f"{SERVICE}/bin/busybox nc -ll -p {SHELL_PORT} -e /bin/sh\n",
-    # Debian's unit waits for a link that udev creates.
-    "etc/systemd/system/qemu-guest-agent.service": f"{SERVICE}/bin/sh -c 'exec qemu-ga --path /dev/vport*'\n",
+    # Debian's unit waits for a link that udev creates. Logging each request would slow the guest down.
+    "etc/systemd/system/qemu-guest-agent.service": f"{SERVICE}/bin/sh -c 'exec qemu-ga --path /dev/vport*'\n"
+                                                   "LogLevelMax=notice\n",
     "etc/systemd/journald.conf": "[Journal]\nReadKMsg=no\nAudit=no\nForwardToConsole=yes\n",
     "etc/postgresql/15/main/conf.d/lab.conf": "listen_addresses = '*'\nssl = off\njit = off\nshared_buffers = 16MB\n"
                                               "max_connections = 20\nautovacuum = off\nwal_keep_size = 128MB\n",
@@ -33,7 +34,6 @@ rm multi-user.target.wants/* timers.target.wants/*
 find sysinit.target.wants -type l ! -name systemd-journald.service ! -name systemd-tmpfiles-setup.service -delete
 systemctl -q set-default multi-user.target
 systemctl -q enable shell qemu-guest-agent
-systemctl -q mask systemd-logind dbus.socket
 systemd-machine-id-setup
 ip link set lo up
 pg_ctlcluster --skip-systemctl-redirect 15 main start
@@ -63,7 +63,7 @@ def write_files(root: pathlib.Path, files: dict[str, str]) -> None:
 
 def path() -> pathlib.Path:
     """The raw disk image. It is built once, in minutes. Its database has pgbench's tables."""
-    target = DIRECTORY / "1.raw"  # another name when its contents change
+    target = DIRECTORY / "2.raw"  # another name when its contents change
     DIRECTORY.mkdir(parents=True, exist_ok=True)
     with locked(DIRECTORY), tempfile.TemporaryDirectory(dir=DIRECTORY) as work:
         if not target.exists():
