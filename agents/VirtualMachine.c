@@ -17,6 +17,7 @@ static const struct ocf_param params[] = {VM_AGENT_PARAMS(OCF_PARAM, OCF_PARAM) 
     X(restore)                                                                                               \
     X(receive)                                                                                               \
     X(inventory)                                                                                             \
+    X(hook)                                                                                                  \
     X(checks)                                                                                                \
     X(guests)                                                                                                \
     X(load)                                                                                                  \

@@ -7,6 +7,7 @@ libbackup_a_SOURCES = \
 	agents/backup/history.c agents/backup/history.h \
 	agents/backup/list.c \
 	agents/backup/new_copy.c agents/backup/new_copy.h \
+	agents/backup/hook.c agents/backup/hook.h \
 	agents/backup/report.c agents/backup/report.h \
 	agents/backup/restore.c \
 	agents/backup/retention.c agents/backup/retention.h \

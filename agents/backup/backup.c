@@ -22,6 +22,7 @@
 #include "common/units.h"
 #include "common/clock.h"
 #include "backup/history.h"
+#include "backup/hook.h"
 #include "backup/report.h"
 #include "backup/retention.h"
 #include "backup/verify.h"
@@ -40,6 +41,7 @@ struct backup {
     struct json_object *request;
     struct history_writer writer;
     struct history_choice history;
+    struct backup_hook hook;
     bool by_operator;
     struct json_object *deleted_ms; /* the times of the deleted points; borrowed from the result */
     int64_t wait_ms;
@@ -270,6 +272,34 @@ static int report_progress(struct sender *to, struct err *e)
     return backup_report_progress(((struct backup *)to)->request, (unsigned)percent, e);
 }
 
+static int call_hook_before(struct sender *to, struct err *e)
+{
+    return backup_hook_before(&((struct backup *)to)->hook, e);
+}
+
+static int call_hook_after(struct sender *to, struct err *e)
+{
+    return backup_hook_after(&((struct backup *)to)->hook, e);
+}
+
+static void set_up_hook(struct backup *b)
+{
+    struct json_object *settings = get_json(b->request, "settings");
+    const char *program = message_get_text(settings, "hook");
+
+    if (b->to.definition != NULL || program[0] == '\0' || strcmp(program, "none") == 0) {
+        return;
+    }
+    b->hook =
+        (struct backup_hook){.vm = b->vm.name,
+                             .is_overridden = get_bool(b->request, "override_hook"),
+                             .alive = show_progress,
+                             .shortcomings = now.news.shortcomings,
+                             .refuses = strcmp(message_get_text(settings, "on_hook_failed"), "refuse") == 0};
+    b->to.before_capture = call_hook_before;
+    b->to.after_capture = call_hook_after;
+}
+
 /* A cluster without a default directory would refuse to restore a VM that has only a schedule. */
 static void complete_settings(struct json_object *request)
 {
@@ -309,6 +339,7 @@ static int parse_backup_request(struct backup *b, struct json_object *request, s
     b->to.definition = message_get_text(request, "definition");
     b->to.definition = b->to.definition[0] != '\0' ? b->to.definition : NULL;
     b->to.is_template = strcmp(message_get_text(get_json(request, "settings"), "template"), "yes") == 0;
+    set_up_hook(b);
     now.name = b->vm.name;
     now.quiet = message_get_bool(request, "quiet");
     now.hang_s = (unsigned)message_get_number(request, "hang_s");

@@ -42,6 +42,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/firmware_dir.c agents/vm/firmware_dir.h \
 	agents/vm/firmware_kept.c agents/vm/firmware_kept.h \
 	agents/vm/app_answer.c agents/vm/app_answer.h agents/vm/app_checks.c \
+	agents/vm/guest_exec.c agents/vm/guest_exec.h agents/vm/hook.c \
 	agents/vm/guest_writes.c agents/vm/guest_writes.h \
 	agents/vm/guests.c \
 	agents/vm/load.c \

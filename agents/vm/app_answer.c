@@ -1,11 +1,65 @@
 #include "vm/app_answer.h"
 
 #include <arpa/inet.h>
+#include <glib.h>
 #include <linux/rtnetlink.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/cleanup.h"
 #include "common/json_access.h"
+
+void app_make_printable(char *text)
+{
+    for (char *c = text; *c != '\0'; c++) {
+        *c = g_ascii_isprint(*c) ? *c : '?';
+    }
+}
+
+/* Copies the last line that is not blank. Returns false if there is none. */
+static bool decode_last_line(const char *base64, char line[APP_LINE_SIZE])
+{
+    gsize end = 0, start;
+    g_autofree guchar *data = base64 != NULL ? g_base64_decode(base64, &end) : NULL;
+
+    while (end > 0 && (g_ascii_isspace(data[end - 1]) || data[end - 1] == '\0')) {
+        end--;
+    }
+    for (start = end; start > 0 && data[start - 1] != '\n' && data[start - 1] != '\0';) {
+        start--;
+    }
+    while (start < end && g_ascii_isspace(data[start])) {
+        start++;
+    }
+    if (start == end) {
+        return false;
+    }
+    (void)snprintf(line, APP_LINE_SIZE, "%.*s", (int)MIN(end - start, APP_LINE_SIZE - 1), data + start);
+    app_make_printable(line);
+    return true;
+}
+
+enum app_program_state app_parse_program_status(struct json_object *status, char reason[APP_LINE_SIZE])
+{
+    struct json_object *code = get_typed(status, "exitcode", json_type_int);
+
+    if (!get_bool(status, "exited")) {
+        return APP_PROGRAM_RUNS;
+    }
+    if (code != NULL && json_object_get_int64(code) == 0) {
+        return APP_PROGRAM_SUCCEEDED;
+    }
+    if (decode_last_line(get_text(status, "err-data"), reason) ||
+        decode_last_line(get_text(status, "out-data"), reason)) {
+        return APP_PROGRAM_FAILED;
+    }
+    if (code != NULL) {
+        (void)snprintf(reason, APP_LINE_SIZE, "the program exited with status %d", json_object_get_int(code));
+    } else {
+        (void)snprintf(reason, APP_LINE_SIZE, "the program was terminated by a signal");
+    }
+    return APP_PROGRAM_FAILED;
+}
 
 int app_parse_http_status(const char *response)
 {

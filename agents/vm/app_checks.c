@@ -23,6 +23,7 @@
 #include "vm/action.h"
 #include "vm/app_answer.h"
 #include "vm/cause.h"
+#include "vm/guest_exec.h"
 
 #define THREADS  16
 #define SPARE_MS 300
@@ -50,9 +51,7 @@ static struct result make_result(enum verdict verdict, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(r.text, sizeof r.text, fmt, ap);
     va_end(ap);
-    for (char *c = r.text; *c != '\0'; c++) { /* guest data could be unprintable */
-        *c = (char)(*c >= ' ' && *c <= '~' ? *c : '?');
-    }
+    app_make_printable(r.text);
     return r;
 }
 
@@ -217,43 +216,21 @@ static struct result probe_guest_addresses(virDomainPtr dom, const char *uuid, c
 static json_object *run_guest_agent_command(virDomainPtr dom, const char *command, json_object *arguments,
                                             struct result *failure)
 {
-    AUTO_JSON json_object *request = json_object_new_object();
-    AUTO_JSON json_object *answer = NULL;
-    AUTO_FREE char *reply = NULL;
+    AUTO_JSON json_object *answer = guest_agent_request(dom, command, arguments);
 
-    put_text(request, "execute", command);
-    put_json(request, "arguments", arguments);
-    reply = virDomainQemuAgentCommand(dom, json_object_to_json_string(request), APP_CHECK_MS / 1000, 0);
-    if (reply == NULL) {
+    if (answer == NULL) {
         enum guest_agent_failure why = guest_agent_failure(virGetLastError());
-        AUTO_FREE char *xml = NULL;
 
         *failure = make_result(UNKNOWN, "the guest agent did not run the program: %s", virt_why());
-        xml = why == GUEST_AGENT_NO_REPLY ? virDomainGetXMLDesc(dom, 0) : NULL;
         /* Count this as a failure only if the guest agent is still connected. A disconnected one was
          * stopped cleanly. */
-        if (xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL) {
+        if (why == GUEST_AGENT_NO_REPLY && guest_agent_is_connected(dom)) {
             *failure = make_result(FAILED, "the guest agent does not respond");
         }
         return NULL;
     }
-    answer = json_tokener_parse(reply);
     *failure = make_result(UNKNOWN, "the guest agent sent an invalid reply");
     return json_object_get(json_object_object_get(answer, "return"));
-}
-
-static json_object *build_guest_exec_arguments(const char *command)
-{
-    json_object *arguments = json_object_new_object(), *words = json_object_new_array();
-    char copy[APP_CHECK_SIZE], *rest = NULL;
-
-    (void)snprintf(copy, sizeof copy, "%s", command);
-    put_text(arguments, "path", strtok_r(copy, " ", &rest));
-    for (const char *word; (word = strtok_r(NULL, " ", &rest)) != NULL;) {
-        append_text(words, word);
-    }
-    put_json(arguments, "arg", words);
-    return arguments;
 }
 
 /* Returns the status of a program that the guest agent has started, like run_guest_agent_command(). */
@@ -299,7 +276,7 @@ static struct result run_check_program_in_guest(virDomainPtr dom, const char *uu
     if (!earlier_program_is_gone(dom, uuid, check, &failure)) {
         return failure;
     }
-    started = run_guest_agent_command(dom, "guest-exec", build_guest_exec_arguments(check->target), &failure);
+    started = run_guest_agent_command(dom, "guest-exec", guest_exec_arguments(check->target), &failure);
     if (started == NULL) {
         return failure;
     }
@@ -338,13 +315,6 @@ static struct result judge_silence(virDomainPtr dom, struct result silence)
 
     silence.verdict = pong == NULL && ping.verdict == FAILED ? FAILED : UNKNOWN;
     return silence;
-}
-
-static bool guest_agent_is_connected(virDomainPtr dom)
-{
-    AUTO_FREE char *xml = virDomainGetXMLDesc(dom, 0);
-
-    return xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL;
 }
 
 /* Returns when the guest agent was first seen to have disconnected, in monotonic seconds, or 0 if it is

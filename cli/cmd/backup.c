@@ -138,6 +138,7 @@ static struct json_object *build_backup_request(struct cli *c, struct json_objec
     put_json(o, "writer", json_object_get(out_get(scratch_volume_reply, "writer")));
     put_int(o, "off_since", out_int(scratch_volume_reply, "off_since"));
     put_int(o, "wait_ms", busy_wait_ms(c));
+    query_option(c, "force", o);
     put_bool(o, "quiet", c->json || c->xml);
     put_json(o, "settings", json_object_get(out_get(vm, "settings")));
     return o;

@@ -73,6 +73,7 @@ static struct json_object *drain_args(struct cli *c)
     struct json_object *args = client_args("mode", mode(c), "blocked", cli_value(c, "blocked"), NULL);
 
     query_option(c, "by", args);
+    query_option(c, "force", args);
     query_option(c, "ignore-uplink", args);
     if (cli_flag(c, "until-boot")) {
         put_text(args, "until", "boot");

@@ -236,8 +236,8 @@ static int check_update_plan_can_run(const struct update *u)
 
 static struct json_object *build_update_request_args(const struct update *u)
 {
-    static const char *const options[] = {"run",     "reboot", "settle",        "boot-timeout",
-                                          "blocked", "at",     "ignore-storage"};
+    static const char *const options[] = {"run",     "reboot", "settle",         "boot-timeout",
+                                          "blocked", "at",     "ignore-storage", "force"};
     struct json_object *args = json_object_new_object(), *hosts = out_get(u->plan, "hosts");
     struct json_object *nodes = json_object_new_array();
 

@@ -600,9 +600,14 @@ static int run_reset(struct cli *c)
 static int run_reboot(struct cli *c)
 {
     int rc = definition_check_next_start(c, c->arg[0]);
+    struct json_object *options;
 
-    return rc != 0 ? rc
-                   : for_each(c, "vm reboot", "reboot VM", plan_names(c), json_object_new_object(), NULL);
+    if (rc != 0) {
+        return rc;
+    }
+    options = json_object_new_object();
+    query_option(c, "force", options);
+    return for_each(c, "vm reboot", "reboot VM", plan_names(c), options, NULL);
 }
 
 /* What the options say of how, where and how fast, as members of the request. */
@@ -630,6 +635,7 @@ static int migrate_options(struct cli *c, struct json_object *options)
     query_option(c, "limit", options);
     query_option(c, "unencrypted", options);
     query_option(c, "ignore-uplink", options);
+    query_option(c, "force", options);
     return rc;
 }
 

@@ -629,6 +629,14 @@ interface Grant {
     role: string | null;
 }
 
+interface Hook {
+    program: string;
+    /** The work that the guest has prepared for. */
+    pending_after: "migrate" | "stop" | "backup" | null;
+    /** Of the calls for the last work. */
+    failure: string | null;
+}
+
 interface HostMigration {
     vm: string;
     from: string;
@@ -729,6 +737,7 @@ interface ListedVm {
     guest: "answers" | "hangs" | null;
     guest_since: string | null;
     check?: ApplicationCheck;
+    hook?: Hook;
     /** Kept until the cluster itself stops the VM. */
     ended: UnexpectedStop | null;
     /** The changes that wait for the next cold start. */
@@ -1905,6 +1914,7 @@ interface Vm {
     guest: "answers" | "hangs" | null;
     guest_since: string | null;
     check?: ApplicationCheck;
+    hook?: Hook;
     /** Kept until the cluster itself stops the VM. */
     ended: UnexpectedStop | null;
     /** The changes that wait for the next cold start. */
@@ -1971,6 +1981,7 @@ interface VmDetails {
     guest: "answers" | "hangs" | null;
     guest_since: string | null;
     check?: ApplicationCheck;
+    hook?: Hook;
     /** Kept until the cluster itself stops the VM. */
     ended: UnexpectedStop | null;
     /** The changes that wait for the next cold start. */

@@ -39,6 +39,7 @@ function overview(vm, more) {
         ["Last stop", vm.ended && `${when(vm.ended.time)} on node ${vm.ended.node}, because ${vm.ended.text}`],
         ["Guest", isKnown && vm.guest && vm.guest_since &&
             `${vm.guest === "hangs" ? "not responding" : "responding"} since ${when(vm.guest_since)}`],
+        ["Hook", isKnown && vm.hook && [vm.hook.program, vm.hook.failure].filter(Boolean).join(": ")],
         ["Application check", isKnown && vm.check &&
             [vm.check.probe, vm.check.state ?? "no result", vm.check.answer].filter(Boolean).join(": ")],
         ["Pending changes", vm.next],

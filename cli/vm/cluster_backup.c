@@ -239,6 +239,7 @@ int cluster_backup_run(struct cli *c, struct json_object *plan, int64_t begin_ms
     int rc;
 
     *result = NULL;
+    query_option(c, "force", args);
     if (c->no_wait) {
         return query_change(
             c, "vm backup", args, "requested", what.text,

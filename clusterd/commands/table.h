@@ -54,4 +54,10 @@ extern const struct command option_commands[];
 extern const struct command config_commands[];
 extern const struct command reference_commands[];
 
+#define OVERRIDE_HOOK_OPTION                                                                                 \
+    {                                                                                                        \
+        .option = "force", .key = "override_hook",                                                           \
+        .help = "continue even if a VM's hook fails with on_hook_failed=refuse"                              \
+    }
+
 #endif

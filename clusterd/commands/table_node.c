@@ -42,6 +42,7 @@ const struct command node_commands[] = {
               .help = "resume the node at this time, such as 04:00, even if the drain has not finished"},
              {.option = "ignore-uplink", .key = "ignore_uplink",
               .help = "also move VMs to a node where their network has no uplink, or where they would be degraded"},
+             OVERRIDE_HOOK_OPTION,
              {.option = "dry-run", .help = "only show where each VM would go"},
              /* request members that clusterctl derives from --live, --quick, --until and --until-boot: */
              {.key = "until_ms", .type = ARG_NUMBER},
@@ -171,6 +172,7 @@ const struct command update_commands[] = {
               .help = "do not start a host that would not be finished by this time, such as 04:00"},
              {.option = "ignore-storage", .key = "ignore_storage",
               .help = "do not wait until the storage can spare each host; this can stop all disk I/O"},
+             OVERRIDE_HOOK_OPTION,
              {.option = "dry-run", .help = "only show the plan; the next update installs the listed packages"},
              {.key = "until_ms", .type = ARG_NUMBER},
              /* request members that clusterctl copies from the update's plan: */

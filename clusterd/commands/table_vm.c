@@ -381,7 +381,7 @@ const struct command vm_commands[] = {
                       "progress is stopped after that operation"},
              TAG_OPTION(ACCESS_OPERATE),
              {.option = "force", .key = "force",
-              .help = "power off immediately and discard any saved state; asks for confirmation. If the VM "
+              .help = "power off immediately, without the VM's hook, and discard any saved state; asks for confirmation. If the VM "
                       "is still using a deleted disk image, the data in that image is lost"},
              {.option = "save", .key = "save", .level = ACCESS_OPERATE,
               .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
@@ -398,6 +398,7 @@ const struct command vm_commands[] = {
                 "changes, on the same node if possible. The command first checks that the VM can start, and "
                 "otherwise leaves it running.",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS, .level = ACCESS_OPERATE},
+             OVERRIDE_HOOK_OPTION,
              {.key = "check", .type = ARG_FLAG, .level = ACCESS_OPERATE}}}, /* see service/definition_check.h */
     {.name = "vm reset", .level = ACCESS_OPERATE,
      .summary = "reset a VM, like pressing its reset button",
@@ -469,6 +470,7 @@ const struct command vm_commands[] = {
              {.option = "reuse", .key = "reuse",
               .help = "write only the changes into the files that --keep has left on the target volume; they are "
                       "lost even if the migration fails"},
+             OVERRIDE_HOOK_OPTION,
              {.option = "ignore-uplink", .key = "ignore_uplink",
               .help = "also move VMs to a node where their network has no uplink, or where they would be degraded"},
              {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit", .level = ACCESS_OPERATE,
@@ -647,6 +649,7 @@ const struct command vm_commands[] = {
                       "elsewhere the same as the previous backup, or 7 in a new directory)"},
              {.option = "cancel", .key = "cancel", .level = ACCESS_OPERATE,
               .help = "cancel the VM's manual backup"},
+             OVERRIDE_HOOK_OPTION,
              {.option = "list", .level = ACCESS_OPERATE,
               .help = "only list the recovery points that backup_to held after the last backup; without a VM, "
                       "list the backup state of all VMs and the known directories, which needs only the level view"},

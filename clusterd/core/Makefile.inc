@@ -71,6 +71,7 @@ libcore_a_SOURCES = \
 	clusterd/core/guest/crash.c clusterd/core/guest/crash.h clusterd/common/guest_failure.h \
 	clusterd/core/guest/apply.c \
 	clusterd/core/guest/guest.h \
+	clusterd/core/guest/hook.c clusterd/core/guest/hook.h clusterd/core/guest/hook_gate.c \
 	clusterd/core/guest/members.c \
 	clusterd/core/guest/shared_disk.c \
 	clusterd/core/guest/turn.c \

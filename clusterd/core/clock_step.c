@@ -37,6 +37,7 @@ static void shift_vm(struct vm *vm, int64_t ms)
     shift(&vm->restart_since_ms, ms);
     shift(&vm->check.since_ms, ms);
     shift(&vm->check.boot.started_ms, ms);
+    shift(&vm->hook.refused_ms, ms);
     shift(&vm->moved_ms, ms);
     shift(&vm->down_ms, ms);
     shift(&vm->failure.time_ms, ms);

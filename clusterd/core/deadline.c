@@ -6,6 +6,7 @@
 #include "core/fence/lock_release.h"
 #include "core/fence/policy.h"
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 #include "core/node/hung_libvirt.h"
 #include "core/node/losses.h"
 #include "core/op/stop_order.h"
@@ -53,7 +54,8 @@ const char *deadline_key(enum deadline_kind k)
                                        [DL_RELEASE_RETRY] = "release",
                                        [DL_SHUTDOWN] = "shutdown",
                                        [DL_DEFAULTS] = "defaults",
-                                       [DL_REBOOT] = "reboot"};
+                                       [DL_REBOOT] = "reboot",
+                                       [DL_HOOK] = "hook"};
 
     return (unsigned)k < sizeof keys / sizeof keys[0] && keys[k] != NULL ? keys[k] : "unknown";
 }
@@ -154,6 +156,7 @@ static void vm_deadlines(const struct state *s, void (*cb)(void *ctx, const stru
                                        backoff_ms(2000, vm->copy->tries, COPY_PAUSE_MS)});
         }
         turn_list_deadlines(vm, cb, ctx);
+        hook_list_deadlines(vm, cb, ctx);
         loss_list_lun_deadline(s, vm, cb, ctx);
         room_list_deadlines(vm, cb, ctx);
         if (vm->op != 0 && (order_find_awaited_dependency(s, NULL, vm) != NULL ||
@@ -394,6 +397,8 @@ int apply_deadline(struct apply *a)
         return apply_lock_release_timeout(a, n);
     case DL_SHUTDOWN:
         return apply_shutdown_timeout(a);
+    case DL_HOOK:
+        return apply_hook_timeout(a);
     case DL_REBOOT:
         return apply_host_reboot_timeout(a);
     case DL_DEFAULTS: /* it only advances the state's time */

@@ -581,8 +581,8 @@ struct vm_hook {
     int64_t refused_ms;  /* wall clock; 0: there is none */
     uint64_t refused_in; /* that operation's parent */
 };
-/* What an operation knows of its VM's hook. OP_HOOK_DONE: it has passed or failed, or was left out. */
-enum op_hook { OP_HOOK_NOT_CALLED, OP_HOOK_AWAITED, OP_HOOK_DONE, OP_HOOK_STATES };
+/* What an operation knows of its VM's hook. OP_HOOK_DONE: it has passed, or the work has begun. */
+enum op_hook { OP_HOOK_NOT_CALLED, OP_HOOK_AWAITED, OP_HOOK_FAILED, OP_HOOK_DONE, OP_HOOK_STATES };
 
 /* Whether the guest of a VM that runs is up, as far as anybody outside can tell. */
 enum guest_state {

@@ -146,8 +146,8 @@ void state_account_vm(struct state *s, struct vm *vm)
 static unsigned subsets_of(const struct state *s, const struct vm *vm)
 {
     bool timed = vm->wait || vm->copy != NULL || (vm->op != 0 && vm->set.start_after[0] != '\0') ||
-                 vm->turn.index != 0 || vm->room.awaited_host != 0 || vm->luns.loss.node != 0 ||
-                 (vm->op != 0 && stop_order_holds_op(state_op(s, vm->op)));
+                 vm->turn.index != 0 || vm->hook.step != HOOK_IDLE || vm->room.awaited_host != 0 ||
+                 vm->luns.loss.node != 0 || (vm->op != 0 && stop_order_holds_op(state_op(s, vm->op)));
     bool shares = vm->shared != 0 || (vm->next != NULL && vm->next->shared != 0);
     bool unsealed = vm->claims == 0 && vm->op == 0 && vm->wanted != WANT_RUNNING && vm->images.learned &&
                     (!vm->images.sealed || vm->images.launches != 0);

@@ -7,6 +7,7 @@
 #include "common/rc.h"
 #include "core/exclusive/exclusive.h"
 #include "core/explain/explain.h"
+#include "core/guest/hook.h"
 #include "core/op/op.h"
 #include "core/vm/blocker.h"
 #include "core/volume/volume_identity.h"
@@ -162,6 +163,18 @@ void plan_refused(struct plan *p, const char *vm, const char *why)
     add_vm_row(p, vm, 0, 0, NULL, why);
 }
 
+/* A dry run calls no hook, so it can only say that one would run. */
+static const char *hook_remark(const struct state *s, const struct vm *vm, const struct event *job)
+{
+    const struct op *o = state_op(s, vm->op);
+
+    if (!hook_precedes_job(s, vm, o, job_kind_of(job->num))) {
+        return "";
+    }
+    return hook_may_refuse(s, vm, o) ? "; the VM's hook runs first, and may refuse"
+                                     : "; the VM's hook runs first";
+}
+
 /* Adds a VM's row for e, the decision that starts its migration. e->why always explains the choice of
  * target, but explains the migration method only in a drain. For `vm migrate`, this function adds the
  * reason for the method. */
@@ -187,6 +200,7 @@ static void add_migration_row(struct plan *p, const struct vm *vm, const struct 
     } else {
         text_format(why, sizeof why, "%s%s", e->why, limits.warning);
     }
+    text_append(why, sizeof why, "%s", hook_remark(p->s, vm, e));
     add_vm_row_with_hint(p, vm->name, e->node, e->to, op_row(kind)->word, why,
                          limits.hint[0] != '\0' ? limits.hint : NULL);
 }
@@ -208,7 +222,10 @@ static void add_decision_row(struct plan *p, const struct event *e)
     } else if (e->kind == EV_JOB && e->num == JOB_STOP && e->to != 0) {
         add_migration_row(p, vm, e, OP_RESTART);
     } else if (e->kind == EV_JOB && e->num == JOB_STOP && e->node == vm->owner) {
-        add_vm_row(p, vm->name, e->node, 0, "stop", e->why);
+        char why[2 * TEXT_SIZE];
+
+        text_format(why, sizeof why, "%s%s", e->why, hook_remark(p->s, vm, e));
+        add_vm_row(p, vm->name, e->node, 0, "stop", why);
     } else if (e->kind == EV_ASSIGN) {
         add_vm_row(p, vm->name, vm->owner, e->to, "move", e->why);
     } else if (ended != NULL && e->num != OPS_DONE) {

@@ -140,6 +140,7 @@ enum severity {
     X(GUEST_CRASHED, "guest-crashed", INFO) /* a recent watchdog expiry or panic */ \
     X(GUEST_WATCHDOG, "guest-watchdog", RISK) /* it has expired, and the guest may still be hung */ \
     X(CHECK_FAILED, "check-failed", DOWN) \
+    X(HOOK_OVERDUE, "hook-overdue", RISK) /* `after` cannot be called (G5) */ \
     X(UPLINK_LOST, "uplink-lost", DOWN) \
     X(STP_DELAY, "stp-delay", RISK) /* a bridge would interrupt a VM that migrates to it */ \
     X(OVERLAY_CORRUPT, "overlay-corrupt", DOWN) /* another VM writes to the backing file of a VM's disk */ \

@@ -202,6 +202,9 @@ static int submit_command_event_to_shell(struct call *c, uint64_t request_id)
     if (create_is_commit(c->event.kind) || c->event.kind == EV_CMD_CREATE) {
         c->event.id = c->creation;
     }
+    if (arg_flag(c, "override_hook") && c->view.s->level >= HOOK_LEVEL) {
+        c->event.flags |= EVF_OVERRIDE_HOOK;
+    }
     if (check_event_size(c) != 0) {
         return c->err->rc;
     }

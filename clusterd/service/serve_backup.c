@@ -6,6 +6,7 @@
 
 #include "common/clock.h"
 #include "core/shutdown/shutdown.h"
+#include "core/guest/hook.h"
 #include "core/site/site.h"
 #include "core/state_edit.h"
 #include "core/vm/backup.h"
@@ -106,6 +107,7 @@ static void append_work(const struct view *v, const struct vm *vm, bool begin, s
                   backup_schedule_text(v->s, vm)[0] != '\0' &&
                       (begin || !is_cancelled(vm->backup.op[BACKUP_SCHEDULED])));
     view_put_bool(o, "by_operator", r != NULL && r->by_operator);
+    view_put_bool(o, "override_hook", r != NULL && r->overrides_hook);
     if (strcmp(dir, backup_directory(v->s, vm)) == 0) {
         put_retention_of_backup_to(v->s, vm, o);
     }
@@ -291,6 +293,35 @@ static int handle_backup_report(struct call *c, struct json_object **result)
     return rc != 0 || arg_text(c, "text") == NULL ? rc : event_set_text(&c->event, arg_text(c, "text"));
 }
 
+static int handle_backup_hook(struct call *c, struct json_object **result)
+{
+    int rc = fill_subject(c, result);
+
+    c->event.id = arg_number(c, "id", 0);
+    return rc != 0 ? rc : fill_flag(c, "captured");
+}
+
+/* Tells a backup whether to call the hook, and how its call `id` has ended (agents/backup/hook.h). */
+static int handle_backup_hook_state(struct call *c, struct json_object **result)
+{
+    const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
+    bool is_own_call;
+
+    if (vm == NULL) {
+        return refuse_unknown(c, "VM", arg_text(c, "vm"));
+    }
+    is_own_call = vm->hook.work == HOOK_BACKUP && vm->hook.serves == arg_number(c, "id", 0);
+    *result = json_object_new_object();
+    view_put_bool(*result, "applies", vm->set.hook[0] != '\0' && hook_guest_is_callable(vm));
+    view_put_bool(*result, "busy", vm->op != 0 || hook_is_active(vm));
+    view_put_bool(*result, "refuses", vm->set.on_hook_failed == HOOK_REFUSE);
+    view_put_int(*result, "timeout_ms", vm->set.hook_timeout_ms);
+    view_put_bool(*result, "running", is_own_call && vm->hook.step == HOOK_BEFORE);
+    view_put_text(*result, "failure",
+                  is_own_call ? vm->hook.failure : "the call of the hook was interrupted");
+    return 0;
+}
+
 /* Checks the arguments like the settings that they replace. */
 static int check_backup_arguments(struct call *c)
 {
@@ -427,6 +458,8 @@ const struct handler backup_handlers[] = {
     {"backup writer", EV_NONE, handle_backup_writer},
     {"vm backup", EV_CMD_VM_BACKUP, handle_vm_backup},
     {"vm backup plan", EV_NONE, handle_backup_plan},
+    {"backup hook", EV_CMD_BACKUP_HOOK, handle_backup_hook},
+    {"backup hook state", EV_NONE, handle_backup_hook_state},
     {"backup report", EV_CMD_BACKUP_REPORT, handle_backup_report},
     {.name = NULL},
 };

@@ -16,6 +16,7 @@ static int simulate_command_with_migration_args(struct call *c, struct plan *p)
     int rc;
 
     fill_ignore_uplink(c);
+    c->event.flags |= arg_flag(c, "override_hook") ? EVF_OVERRIDE_HOOK : 0;
     if (fill_by(c) != 0 || fill_word(c, "mode") != 0 || fill_word(c, "blocked") != 0 ||
         fill_word(c, "until") != 0 || fill_number(c, "limit") != 0) {
         rc = err_set(c->err, RC_NO_MEMORY, "out of memory");

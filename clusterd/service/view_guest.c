@@ -1,7 +1,9 @@
-/* view_guest.c - shows application checks, lost uplinks and small MTUs in the status and in `explain`. */
+/* view_guest.c - shows application checks, hooks, lost uplinks and small MTUs in the status and in `explain`.
+ */
 #include "common/carrier.h"
 #include "common/units.h"
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 #include "core/guest/mtu.h"
 #include "service/view_impl.h"
 
@@ -32,6 +34,29 @@ void view_app_check_problem(const struct view *v, const struct vm *vm, struct pr
                      vm->name, vm->check.answer,
                      excuse != NULL ? "the VM is left running: " : "on_check_failed applies shortly",
                      excuse != NULL ? excuse : "");
+}
+
+struct json_object *view_hook(const struct vm *vm)
+{
+    struct json_object *o = json_object_new_object();
+
+    view_put_text(o, "program", vm->set.hook[0] != '\0' ? vm->set.hook : vm->hook.program);
+    view_put_text(o, "pending_after", hook_owes_after(vm) ? hook_work_key(vm->hook.work) : NULL);
+    view_put_text(o, "failure", vm->hook.failure);
+    return o;
+}
+
+void view_overdue_hook_problem(const struct vm *vm, struct problems *list)
+{
+    char hint[TEXT_SIZE];
+
+    text_format(hint, sizeof hint,
+                "check the guest agent and the program; the call is repeated until you remove the hook: "
+                "clusterctl vm set %s hook=none",
+                vm->name);
+    view_put_problem(list, PROBLEM_HOOK_OVERDUE, vm->name, hint,
+                     "VM '%s' may still be prepared for work that has ended, because %s", vm->name,
+                     vm->hook.failure);
 }
 
 static void put_stp_problem(const struct node *n, struct problems *list)

@@ -163,6 +163,8 @@ bool view_image_is_deleted(const struct vm *vm);
 /* view_guest.c */
 struct json_object *view_app_check(const struct view *v, const struct vm *vm);
 void view_app_check_problem(const struct view *v, const struct vm *vm, struct problems *list);
+struct json_object *view_hook(const struct vm *vm);
+void view_overdue_hook_problem(const struct vm *vm, struct problems *list);
 void view_disk_owner_problems(const struct view *v, struct problems *list);
 void view_uplink_problems(const struct view *v, struct problems *list);
 /* Returns true if the volume's image locks were verified in both directions between all pairs of these nodes

@@ -152,6 +152,9 @@ static void put_vm_health_and_restart_status(const struct view *v, const struct 
     if (vm->set.check[0] != '\0') {
         view_put(o, "check", view_app_check(v, vm));
     }
+    if (vm->set.hook[0] != '\0' || vm->hook.step != HOOK_IDLE) {
+        view_put(o, "hook", view_hook(vm));
+    }
     view_put(o, "ended", vm->end.time_ms != 0 ? unexpected_stop_to_json(v, &vm->end) : NULL);
     view_put_text(o, "next", vm->next != NULL ? vm->next->left : NULL);
     view_put(o, "tied_to", tied ? view_node_names(v, to) : NULL);

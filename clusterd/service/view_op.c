@@ -84,6 +84,33 @@ static void put_migration_details(const struct view *v, const struct op *op, str
     view_put(o, "steps", steps);
 }
 
+/* A failure that has ended the operation is its error instead. */
+static void put_hook_warning(const struct op *op, struct json_object *o)
+{
+    char text[sizeof op->hook_failure + sizeof op->warning + 2];
+
+    if (op->hook == OP_HOOK_DONE && op->hook_failure[0] != '\0') {
+        text_format(text, sizeof text, "%s%s%s", op->hook_failure, op->warning[0] != '\0' ? "; " : "",
+                    op->warning);
+        json_object_object_del(o, "warning");
+        view_put_text(o, "warning", text);
+    }
+}
+
+static void put_remedy_of_refusal(const struct op *op, struct json_object *o)
+{
+    char hint[TEXT_SIZE];
+
+    if (op->kind == OP_STOP || op->kind == OP_SAVE) {
+        text_format(hint, sizeof hint,
+                    "repair the guest, or let its hook fail: clusterctl vm set %s on_hook_failed=continue",
+                    op->subject);
+    } else {
+        text_copy(hint, sizeof hint, "repair the guest, or repeat the command with --force");
+    }
+    view_put_text(o, "remedy", hint);
+}
+
 static void put_operation_results(const struct op *op, struct json_object *o)
 {
 #define X(key, job, ops, since, size)                                                                        \
@@ -387,6 +414,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
         put_migration_details(v, op, o);
     }
     put_operation_results(op, o);
+    put_hook_warning(op, o);
     if (full && subject_name_if_kind_matches(op, OF_VM) != NULL && op->state < OPS_DONE) {
         put_operation_wait_reason(v, op, o);
     } else if (full && subject_name_if_kind_matches(op, OF_VOLUME) != NULL && op->state < OPS_DONE) {
@@ -418,6 +446,8 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
         view_put(o, "blocked", json_object_new_array());
     } else if (full && op->kind == OP_START && op->state == OPS_FAILED) {
         put_remedy_of_failed_start(v, op, o);
+    } else if (full && op->hook == OP_HOOK_FAILED && op->state == OPS_FAILED) {
+        put_remedy_of_refusal(op, o);
     }
     return o;
 }

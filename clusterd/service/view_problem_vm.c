@@ -369,6 +369,11 @@ static void report_guest_failure(const struct view *v, const struct vm *vm, stru
                      stopped ? vm->end.text : guest_failure_text(vm->failure.kind), repeats);
 }
 
+static bool hook_is_overdue(const struct vm *vm)
+{
+    return vm->hook.overdue && vm->claims != 0;
+}
+
 static bool vm_has_outage(const struct view *v, const struct vm *vm)
 {
     return vm_should_start_or_move_but_is_idle(v, vm) || vm_waits_for_lock(vm) || vm->guest == GUEST_HANGS ||
@@ -421,12 +426,15 @@ static void report_problems_of_vm(const struct view *v, struct waits *waits, con
     if (vm->check.state == CHECK_FAILED) {
         view_app_check_problem(v, vm, problems);
     }
+    if (hook_is_overdue(vm)) {
+        view_overdue_hook_problem(vm, problems);
+    }
 }
 
 static bool vm_has_minor_problem(const struct view *v, const struct vm *vm)
 {
-    return vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' || vm->unstored[0] != '\0' ||
-           runs_without_pending_changes(vm) || vm->condition != CONDITION_NORMAL ||
+    return hook_is_overdue(vm) || vm_is_unmigratable_or_tied_to_hosts(v, vm) || vm->restart[0] != '\0' ||
+           vm->unstored[0] != '\0' || runs_without_pending_changes(vm) || vm->condition != CONDITION_NORMAL ||
            guest_has_failed_recently(v, vm);
 }
 

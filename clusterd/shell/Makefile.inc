@@ -82,6 +82,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/vm/firmware.c clusterd/shell/vm/firmware.h \
 	clusterd/shell/vm/follow.c clusterd/shell/vm/follow.h \
 	clusterd/shell/vm/guests.c clusterd/shell/vm/guests.h \
+	clusterd/shell/vm/hooks.c clusterd/shell/vm/hooks.h \
 	clusterd/shell/vm/images.c clusterd/shell/vm/images.h \
 	clusterd/shell/vm/rescue.c clusterd/shell/vm/rescue.h \
 	clusterd/shell/vm/inventory.c clusterd/shell/vm/inventory.h \

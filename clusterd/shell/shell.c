@@ -26,6 +26,7 @@ static const struct probe_row {
     {&guests_probe, offsetof(struct shell, guests), AFTER_INVENTORY},
     {&guest_failures_probe, offsetof(struct shell, guest_failures), AFTER_INVENTORY},
     {&app_checks_probe, offsetof(struct shell, app_checks), AFTER_INVENTORY},
+    {&hooks_probe, offsetof(struct shell, hooks), AFTER_INVENTORY},
     {&uplinks_probe, offsetof(struct shell, uplinks), AFTER_INVENTORY},
     {&certificates_probe, offsetof(struct shell, certificates), AFTER_INVENTORY},
     {&route_tests_probe, offsetof(struct shell, route_tests), AFTER_INVENTORY},
@@ -249,6 +250,8 @@ static void init_reporting_modules(struct shell *sh)
                                          .proposals = &sh->proposals,
                                          .runs = &sh->runs,
                                          .volumes = &sh->volumes};
+    sh->hooks = (struct hooks){
+        .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
     sh->uplinks = (struct uplinks){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
     sh->guests = (struct guests){
         .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};

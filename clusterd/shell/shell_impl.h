@@ -19,6 +19,7 @@
 #include "ports/packets.h"
 #include "shell/host/address.h"
 #include "shell/vm/app_checks.h"
+#include "shell/vm/hooks.h"
 #include "shell/cluster/arbiter.h"
 #include "shell/host/certificates.h"
 #include "shell/host/route_tests.h"
@@ -100,6 +101,7 @@ struct shell {
     struct guests guests;
     struct guest_failures guest_failures;
     struct app_checks app_checks;
+    struct hooks hooks;
     struct uplinks uplinks;
     struct certificates certificates;
     struct route_tests route_tests;

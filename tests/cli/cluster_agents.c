@@ -8,7 +8,7 @@
 #define COPY_BYTES      104857600u /* of each VM whose disks move */
 
 struct agent {
-    char change[32]; /* the parameter of that name */
+    char change[32], hook[32]; /* the parameters of those names */
     struct host *host;
     uint64_t id;
     char name[64], action[32], uuid[40];
@@ -337,6 +337,18 @@ static void say_nothing(const struct agent *a, GString *out)
     (void)out;
 }
 
+/* The program "fails" does so in `before`, and "absent" is not found for `after`. */
+static void say_hook_outcome(const struct agent *a, GString *out)
+{
+    if (g_str_has_prefix(a->hook, "fails before ")) {
+        g_string_append(out, "hook_outcome: failed\nhook_failure: no standby is in sync\n");
+    } else if (g_str_has_prefix(a->hook, "absent after ")) {
+        g_string_append(out, "hook_outcome: not-started\nhook_failure: no guest agent is running\n");
+    } else {
+        g_string_append(out, "hook_outcome: passed\n");
+    }
+}
+
 static void say_packages(const struct agent *a, GString *out)
 {
     (void)a;
@@ -401,6 +413,7 @@ static const struct action {
     {"canary", say_nothing, false},
     {"copy", disk_action, false},
     {"delete", disk_action, false},
+    {"hook", say_hook_outcome, false},
     {"mirror", disk_action, false},
     {"needs", say_needs, false},
     {"needs-many", say_needs_of_many, false},
@@ -546,6 +559,7 @@ int begin_agent(void *self, const struct run_spec *spec)
     (void)snprintf(a->action, sizeof a->action, "%s", spec->action);
     (void)snprintf(a->uuid, sizeof a->uuid, "%s", param(spec, "uuid"));
     (void)snprintf(a->change, sizeof a->change, "%s", param(spec, "change"));
+    (void)snprintf(a->hook, sizeof a->hook, "%s", param(spec, "hook"));
     a->exclusive = strcmp(param(spec, "type"), "exclusive") == 0;
     a->fails_update = spec->request != NULL && strstr(spec->request, " /bin/false") != NULL;
     a->target = node_of(param(spec, spec->fence ? "host" : "CRM_meta_migrate_target"));

@@ -1,5 +1,6 @@
 /* Fuzzes the setting `check`, a guest's answers, and the route to the guest. A target contains no line break,
- * and a loopback or link-local address is never taken for the guest's. */
+ * a hook's reason is one printable line, and a loopback or link-local address is never taken for the guest's.
+ */
 #include "tests/fuzz/fuzz.h"
 
 #include <assert.h>
@@ -8,6 +9,20 @@
 
 #include "common/app_check.h"
 #include "vm/app_answer.h"
+
+static void check_program_status(const char *text)
+{
+    struct json_object *status = json_tokener_parse(text);
+    char reason[APP_LINE_SIZE];
+
+    if (app_parse_program_status(status, reason) == APP_PROGRAM_FAILED) {
+        assert(reason[0] != '\0');
+        for (const char *c = reason; *c != '\0'; c++) {
+            assert(*c >= ' ' && *c <= '~');
+        }
+    }
+    json_object_put(status);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -31,6 +46,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                strcmp(address[i], "::1") != 0);
     }
     assert(!app_route_has_gateway(data, size) || size >= 32);
+    check_program_status(text);
     free(text);
     return 0;
 }

@@ -215,6 +215,13 @@ static uint64_t id_named(const struct rig *r, const char *word)
     return number(word);
 }
 
+static uint64_t hook_call_of(const struct rig *r, const char *name)
+{
+    const struct vm *vm = state_vm(r->s, name);
+
+    return vm != NULL ? vm->hook.since : 0;
+}
+
 static uint32_t flag_of_word(const char *word)
 {
     static const struct {
@@ -222,6 +229,7 @@ static uint32_t flag_of_word(const char *word)
         uint32_t flag;
     } flags[] = {
         {"force", EVF_FORCE},
+        {"override", EVF_OVERRIDE_HOOK},
         {"save", EVF_SAVE},
         {"warm", EVF_WARM},
         {"sleep", EVF_SLEEP},
@@ -263,7 +271,7 @@ static void event_word(const struct rig *r, struct event *e, char *word)
                e->kind != EV_CMD_VM_RENAME) { /* whose `to` is a name */
         e->to = node_id(value);
     } else if (strcmp(word, "id") == 0 && e->kind != EV_CMD_VLAN_ADD) {
-        e->id = id_named(r, value);
+        e->id = strcmp(value, "hook") == 0 ? hook_call_of(r, e->subject) : id_named(r, value);
     } else if (strcmp(word, "index") == 0) {
         e->index = strcmp(value, "loss") == 0   ? r->s->node[e->to].loss
                    : strcmp(value, "now") == 0  ? r->index

@@ -40,6 +40,7 @@ simulated_world = \
 	tests/sim/sim_fault.c \
 	tests/sim/sim_power.c tests/sim/sim_power.h \
 	tests/sim/sim_fool.c \
+	tests/sim/sim_hook.c tests/sim/sim_hook.h \
 	tests/sim/sim_host.c \
 	tests/sim/sim_image.c \
 	tests/sim/sim_marks.c \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "sim_action.h"
+#include "sim_hook.h"
 #include "sim_load.h"
 #include "sim_guest.h"
 #include "sim_update.h"
@@ -71,6 +72,7 @@ static void vm_start(struct agent *a)
         w->image[a->host] = a->defined;
         check_images(a->vm, a->host);
         w->hangs = w->app_hangs = false;
+        w->prepared_for[0] = '\0';
         world_set(a->vm, a->host, Q_RUNNING);
     }
 }
@@ -357,6 +359,7 @@ static void vm_reset(struct agent *a)
     }
     w->crashes++; /* it counts as one */
     w->hangs = w->app_hangs = false;
+    w->prepared_for[0] = '\0';
 }
 
 /* Some guests hang for good. */
@@ -578,6 +581,7 @@ const struct action acts[ACTS] = {
     [ACT_RELEASE_LOCKS] = {"SharedVolume", "release-locks", 5, 100, false, locks_release},
     [ACT_GUESTS] = {"VirtualMachine", "guests", 5, 200, false, guests},
     [ACT_CHECKS] = {"VirtualMachine", "checks", 5, 200, false, guest_checks},
+    [ACT_HOOK] = {"VirtualMachine", "hook", 5, 400, false, hook_run},
     [ACT_PROCESSORS] = {"VirtualMachine", "processors", 5, 400, false, processors},
     [ACT_CERTIFICATES] = {"host", "certificates", 5, 400, false, certificates},
     [ACT_HOST_STORAGE] = {"host", "storage", 5, 40, false, host_storage},

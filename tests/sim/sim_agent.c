@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "sim_action.h"
+#include "sim_hook.h"
 #include "sim_lease.h"
 #include "sim_pending.h"
 #include "sim_shutdown.h"
@@ -667,6 +668,7 @@ static void read_params(struct agent *a, const struct run_spec *spec)
     a->tag = strtoull(param(spec, "tag"), NULL, 10);
     a->defined = images_defined(spec->xml != NULL ? spec->xml : "");
     a->flaw = pending_flaw(spec->xml);
+    hook_read_call(a, param(spec, "hook"));
     read_paths(a, spec->paths);
     for (int i = 0; i < sim.vms; i++) {
         if (strcmp(sim.vm[i].uuid, param(spec, "uuid")) != 0) {

@@ -6,6 +6,7 @@
 #include "core/volume/volume_identity.h"
 #include "journal/internal.h"
 #include "sim.h"
+#include "sim_hook.h"
 #include "sim_lease.h"
 #include "sim_pending.h"
 #include "sim_power.h"
@@ -230,6 +231,7 @@ static void check_paused(const struct state *st, uint64_t before)
     sim.paused = st->disarm.index != 0;
     shutdown_check_jobs(st);
     room_check_displaced_vms(st, before);
+    hook_check_ops(st);
 }
 
 /* S7: what is saved and not consumed is discarded by an operator's explicit word only, or when the VM runs

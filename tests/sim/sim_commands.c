@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim_hook.h"
 #include "sim_load.h"
 #include "sim_network.h"
 #include "sim_operator.h"
@@ -350,8 +351,8 @@ static void one_wish(struct host *h)
         (sim.witness.wanted && chance(8) && lun_wish(&e, shell_state(h->sh))) ||
         (chance(sim.grows ? 200 : 0) && member_wish(&e, shell_state(h->sh))) ||
         (chance(150) && site_wish(&e, shell_state(h->sh))) ||
-        (chance(30) && network_wish(&e, shell_state(h->sh))) || guest_wish(&e, h) || update_wish(&e, h) ||
-        load_wish(&e, h) || keep_wish(&e, shell_state(h->sh)) || zone_wish(&e)) {
+        (chance(30) && network_wish(&e, shell_state(h->sh))) || guest_wish(&e, h) || hook_wish(&e, h) ||
+        update_wish(&e, h) || load_wish(&e, h) || keep_wish(&e, shell_state(h->sh)) || zone_wish(&e)) {
         ; /* that is it */
     } else if (chance(60)) {
         place_wish(&e, shell_state(h->sh));
@@ -382,7 +383,7 @@ void commands_draw(struct host *h)
 
     if (load_is_calm()) {
         event_init(&e, EV_NONE);
-        if (guest_wish(&e, h) || update_wish(&e, h) || load_wish(&e, h)) {
+        if (guest_wish(&e, h) || hook_wish(&e, h) || update_wish(&e, h) || load_wish(&e, h)) {
             operator_asks(h, &e);
         }
         return;

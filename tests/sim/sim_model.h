@@ -350,6 +350,7 @@ struct vm_world {
     uint64_t lockless;     /* the life of a QEMU whose open files fail for good; 0: none */
     bool hangs;            /* the guest is unresponsive until the VM is reset or restarted */
     bool app_hangs;        /* the same for only its application */
+    char prepared_for[8];  /* G5: the guest has had `before` for this work, and no `after`; or empty */
     uint64_t replaced_in;  /* D17: the last operation that gave it new disks */
     bool half_reverted;    /* D15: a revert has changed only some of its disks */
     bool revert_marked;    /* that revert has left markers */
@@ -412,6 +413,7 @@ enum act {
     ACT_RELEASE_LOCKS,
     ACT_GUESTS,
     ACT_CHECKS,
+    ACT_HOOK,
     ACT_PROCESSORS,
     ACT_CERTIFICATES,
     ACT_HOST_STORAGE,
@@ -498,6 +500,7 @@ struct agent {
     struct images defined; /* that its config names */
     uint64_t flaw;         /* of its config (sim_pending.h) */
     char state_file[PATH_SIZE];
+    char hook_call[8], hook_work[8];
     int about;                            /* ACT_DISKS: the VM, of which it holds no lock */
     char path[PATHS_OF_AGENT][PATH_SIZE]; /* files that move, from and to in turns; or that are to go */
     unsigned paths, stage;                /* stage: how far a mirror has come */

@@ -6,6 +6,7 @@
 #include "core/exclusive/exclusive.h"
 #include "core/exclusive/exclusive_move.h"
 #include "journal/internal.h"
+#include "sim_hook.h"
 #include "sim_load.h"
 #include "sim_sick.h"
 
@@ -369,7 +370,8 @@ bool check_converged(char *why, size_t size)
     const struct state *st = agreed(why, size);
 
     if (st == NULL || !member_settled(why, size) || !nodes_settled(st, why, size) ||
-        !nothing_left(st, why, size) || !loss_settled(why, size) || !load_settled(st, why, size)) {
+        !nothing_left(st, why, size) || !loss_settled(why, size) || !load_settled(st, why, size) ||
+        !hook_settled(st, why, size)) {
         return false;
     }
     for (int i = 0; i < sim.vms; i++) {

@@ -192,6 +192,8 @@
     X(witness_ios)                                                                                           \
     X(witness_cuts)                                                                                          \
     X(witness_hangs)                                                                                         \
+    X(hooks_hung)                                                                                            \
+    X(coordinators_died_in_hook)                                                                             \
     X(zone_splits)                                                                                           \
     X(zone_power_losses)                                                                                     \
     X(witness_replayed)                                                                                      \

@@ -167,6 +167,7 @@ void world_start_by_hand(int vm, int host)
     if (h->on && !h->paused && h->libvirt && images_mounted(w, w->last, h) && !w->known && !abroad_has(w) &&
         !w->at_site && !stale_has(w, &w->last, h)) {
         sim.stats.started_by_hand++;
+        w->prepared_for[0] = '\0';
         w->by_hand |= NODE_BIT(host + 1);
         w->in_shutdown |= h->shutdown_at != 0 ? NODE_BIT(host + 1) : 0;
         w->in_update |= update_has_begun(h) ? NODE_BIT(host + 1) : 0;

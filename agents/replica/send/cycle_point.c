@@ -95,6 +95,25 @@ static int finish_recovery_point(struct cycle *c, struct err *e)
     return rc == RC_OK ? spool_finish_delta_part(&c->spool, true, e) : rc;
 }
 
+static int begin_capture_of_prepared_guest(struct cycle *c, struct err *e)
+{
+    int rc = c->to->before_capture(c->to, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = capture_begin_disk_export(&c->vm->capture, e);
+    if (rc != RC_OK) {
+        (void)c->to->after_capture(c->to, NULL);
+        return rc;
+    }
+    rc = c->to->after_capture(c->to, e);
+    if (rc != RC_OK) {
+        (void)capture_end_disk_export(&c->vm->capture, NULL);
+    }
+    return rc;
+}
+
 /* Writes to the spool all changes since the mark c->since, as they were at one instant on all disks. */
 static int capture_consistent_disk_changes(struct cycle *c, struct err *e)
 {
@@ -109,7 +128,8 @@ static int capture_consistent_disk_changes(struct cycle *c, struct err *e)
     k->offset = 0;
     k->freeze = should_freeze_guest(c) ? freeze_or_thaw_guest : NULL;
     k->ctx = &freeze;
-    rc = capture_begin_disk_export(k, e);
+    rc = c->to->before_capture != NULL ? begin_capture_of_prepared_guest(c, e)
+                                       : capture_begin_disk_export(k, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -152,8 +172,8 @@ static int try_make_empty_recovery_point(struct cycle *c, struct err *e)
 
 int cycle_make_recovery_point(struct cycle *c, bool follows_bulk_copy, struct err *e)
 {
-    bool nothing_written =
-        !follows_bulk_copy && !should_freeze_guest(c) && marks_dirty_bytes(&c->vm->disks, c->since) == 0;
+    bool nothing_written = !follows_bulk_copy && !should_freeze_guest(c) && c->to->before_capture == NULL &&
+                           marks_dirty_bytes(&c->vm->disks, c->since) == 0;
     int rc = nothing_written ? try_make_empty_recovery_point(c, e) : 0;
 
     return rc == 0 ? capture_consistent_disk_changes(c, e) : rc == 1 ? finish_recovery_point(c, e) : rc;

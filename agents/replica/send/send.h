@@ -52,6 +52,10 @@ struct sender {
     bool compares_all; /* a backup is comparing all blocks with the VM; set by the cycle */
     /* Called during a backup's large copy, while no capture is open. An error stops the copy. May be NULL. */
     int (*between_batches)(struct sender *s, struct err *e);
+    /* Called before and after the instant at which a backup captures a running VM. An error stops the backup.
+     * after_capture() gets no `e` if the capture has failed. Both may be NULL. */
+    int (*before_capture)(struct sender *s, struct err *e);
+    int (*after_capture)(struct sender *s, struct err *e);
     const struct daemon *daemon; /* for calls to clusterd; NULL in a backup */
 };
 

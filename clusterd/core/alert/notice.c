@@ -10,6 +10,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/guest/crash.h"
+#include "core/guest/hook.h"
 #include "core/node/failure.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
@@ -465,6 +466,9 @@ static void fill_vm_notice(const struct apply *a, const struct notice_baseline *
         set_notice_node(a->s, n, a->e->node);
         set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the application check of VM '%s' has failed: %s",
                    vm->name, vm->check.answer);
+    } else if (a->e->kind == EV_HOOK_RESULT && a->e->num != HOOK_PASSED && vm->hook.failure[0] != '\0') {
+        set_notice_node(a->s, n, a->e->node);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "%s", b->text);
     } else if (a->e->kind == EV_VM_IMAGES && vm_holds_last_copy_of_image(a->s, vm, &lost) &&
                last_copy_describe_data_loss_risk(a->s, vm, why, n->why)) {
         set_notice_node(a->s, n, a->e->node);

@@ -1,5 +1,6 @@
 #include "core/fence/lock_release.h"
 #include "core/guest/crash.h"
+#include "core/guest/hook.h"
 #include "core/network/address.h"
 #include "core/alert/alert.h"
 #include "core/clock_step.h"
@@ -304,6 +305,9 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_GUEST_FAILURE] = REACH_SUBJECT,
     [EV_VM_CONDITION] = REACH_SUBJECT,
     [EV_VM_CHECK] = REACH_SUBJECT,
+    [EV_HOOK_CALL] = REACH_SUBJECT,
+    [EV_HOOK_RESULT] = REACH_SUBJECT,
+    [EV_CMD_BACKUP_HOOK] = REACH_SUBJECT,
     [EV_NODE_UPLINKS] = REACH_CLUSTER,
     [EV_NODE_MTUS] = REACH_CLUSTER,
     [EV_NODE_STORAGE] = REACH_CLUSTER,
@@ -372,7 +376,8 @@ static void touch_subjects(struct apply *a)
     const struct op *o = reach == REACH_OP ? state_op(a->s, e->id) : NULL;
     bool named = reach == REACH_NAMED || (j != NULL && j->kind == JOB_ALERT) ||
                  (e->kind == EV_JOB && e->num == JOB_ALERT) ||
-                 (e->kind == EV_DEADLINE && (e->num == DL_VM || e->num == DL_COPY || e->num == DL_ALERT));
+                 (e->kind == EV_DEADLINE &&
+                  (e->num == DL_VM || e->num == DL_COPY || e->num == DL_ALERT || e->num == DL_HOOK));
 
     if (reach == REACH_SUBJECT && (e->kind != EV_JOB || job_row(e->num)->subject == OF_VM)) {
         touch_named(a, e->subject);
@@ -450,6 +455,8 @@ static int dispatch(struct apply *a)
         [EV_GUEST_FAILURE] = apply_guest_failure,
         [EV_VM_CONDITION] = apply_vm_condition,
         [EV_VM_CHECK] = apply_app_check_result,
+        [EV_HOOK_CALL] = apply_hook_call,
+        [EV_HOOK_RESULT] = apply_hook_result,
         [EV_NODE_UPLINKS] = apply_node_uplinks,
         [EV_NODE_STP] = apply_node_stp,
         [EV_NODE_MTUS] = apply_node_mtus,

@@ -3,6 +3,7 @@
 #include "core/alert/alert.h"
 #include "core/defaults.h"
 #include "core/fence/policy.h"
+#include "core/guest/hook.h"
 #include "core/node/zone.h"
 #include "core/op/create.h"
 #include "core/op/replace.h"
@@ -138,6 +139,7 @@ int apply_command(struct apply *a)
         [EV_CMD_VM_DISCARD] = cmd_vm_discard,
         [EV_CMD_VM_BACKUP] = cmd_vm_backup,
         [EV_CMD_BACKUP_REPORT] = cmd_backup_report,
+        [EV_CMD_BACKUP_HOOK] = cmd_backup_hook,
         [EV_CMD_VOLUME_ADD] = cmd_volume_add,
         [EV_CMD_FENCE_ADD] = change_policy,
         [EV_CMD_FENCE_REMOVE] = change_policy,

@@ -6,6 +6,7 @@
  */
 #include "core/alert/alert.h"
 #include "core/fence/lock_release.h"
+#include "core/guest/hook.h"
 #include "core/op/create.h"
 #include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
@@ -570,6 +571,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
         vm_saved_path(a->s, vm, vm->saved.path);
     }
     open_save_record_job_start(a, vm, kind);
+    hook_record_job_start(a, vm, kind);
     vm->suspended = vm->suspended && kind != JOB_START; /* what it had in memory is gone */
     vm->job = a->index;
     vm->changed = a->index;

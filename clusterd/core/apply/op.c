@@ -1,5 +1,6 @@
 /* op.c - operations begin, end and are cancelled, as all kinds do; what one does besides: op/op.h. */
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 #include "core/op/op.h"
 #include "core/load/optimize.h"
 #include "core/rolling/rolling.h"
@@ -68,6 +69,7 @@ void op_finish(struct apply *a, struct op *o, enum op_state st, const char *erro
     if (vm != NULL && vm->op == o->id) {
         vm->op = 0;
         vm->changed = a->index;
+        hook_handle_op_end(a, vm, o);
         volume_drain_handle_child_op_end(a->s, vm, o, st);
         together_handle_child_op_end(a, o, st, error);
         balance_record_migration_end(a, vm, o);

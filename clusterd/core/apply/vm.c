@@ -1,6 +1,7 @@
 /* vm.c - VMs are added, removed and set. */
 #include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 #include "core/vm/backup.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
@@ -42,6 +43,7 @@ void settings_put(const struct apply *a, struct vm *vm, const struct vm_settings
         memset(&vm->check, 0, sizeof vm->check);
     }
     vm->set = *set;
+    hook_handle_new_settings(vm);
 }
 
 /* A new VM from the event; NULL: rejected. */

@@ -1,6 +1,7 @@
 /* decide.c - a round of the coordinator's decisions: who is looked at, and in which order. */
 #include "core/alert/alert.h"
 #include "core/defaults.h"
+#include "core/guest/hook.h"
 #include "core/storage_move/copy.h"
 #include "core/decide/decide.h"
 #include "core/exclusive/exclusive.h"
@@ -180,7 +181,7 @@ bool op_is_spent(const struct op *o)
 
 void decide_vm_op(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    if (failback_fails_blocked_migration(d, vm, o)) {
+    if (failback_fails_blocked_migration(d, vm, o) || hook_decide_refusal(d, vm, o)) {
         return;
     }
     if (op_row(o->kind)->driver->next_of_vm != NULL) {
@@ -273,6 +274,9 @@ struct event *decide_emit_job(struct decide *d, const struct vm *vm, enum job_ki
 
         disk_change_describe_open_revert(vm, text, hint);
         decide_op_failed(d, o, text);
+        return NULL;
+    }
+    if (hook_delays_job(d, vm, kind)) {
         return NULL;
     }
     d->nodes_wait |= migrates_with_exclusive_volume(d->s, vm);

@@ -8,6 +8,7 @@
 #include "core/fence/fence.h"
 #include "core/guest/crash.h"
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 #include "core/guest/mtu.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
@@ -294,11 +295,11 @@ static bool describe_internal_command(const struct state *s, const struct event 
 static void describe_command(const struct state *s, const struct event *e, char *out, size_t size)
 {
     bool replaces = e->kind == EV_CMD_FENCE_ADD || e->kind == EV_CMD_ROLE_ADD || e->kind == EV_CMD_TOKEN_ADD;
-    const char *how = (e->flags & EVF_SAVE) != 0    ? " --save"
-                      : (e->flags & EVF_SLEEP) != 0 ? " to save power"
-                      : (e->flags & EVF_FORCE) == 0 ? ""
-                      : replaces                    ? " --replace"
-                                                    : " --force";
+    const char *how = (e->flags & EVF_SAVE) != 0                          ? " --save"
+                      : (e->flags & EVF_SLEEP) != 0                       ? " to save power"
+                      : (e->flags & (EVF_FORCE | EVF_OVERRIDE_HOOK)) == 0 ? ""
+                      : replaces                                          ? " --replace"
+                                                                          : " --force";
     bool names_node = e->node != 0 && e->subject[0] == '\0';
     const char *object = names_node ? node_name(s, e->node) : e->subject;
     const char *space = names_node || e->subject[0] != '\0' ? " " : "";
@@ -446,6 +447,7 @@ static const char *deadline_phrase(uint64_t kind)
         [DL_RELEASE_HOLD] = "time that VMs wait for the release of a fenced node's locks",
         [DL_RELEASE_RETRY] = "delay before the release of a fenced node's locks is retried",
         [DL_SHUTDOWN] = "a cluster shutdown has reached its deadline, or has waited long enough",
+        [DL_HOOK] = "time for a call of a VM's hook, or for a backup to capture the prepared guest",
         [DL_DEFAULTS] = "time between the announcement of new defaults and their use",
         [DL_REBOOT] = "time for a host to reboot, before other VMs are shut down for its VMs",
     };
@@ -823,6 +825,9 @@ static bool describe_cluster_event(const struct state *s, const struct event *e,
 
 void core_describe(const struct state *s, const struct event *e, char *out, size_t size)
 {
+    if (hook_describe_event(s, e, out, size)) {
+        return;
+    }
     if (event_who(e->kind) == 'C') {
         if (s->level < SENTENCES_LEVEL || !describe_internal_command(s, e, out, size)) {
             describe_command(s, e, out, size);

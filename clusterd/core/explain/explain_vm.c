@@ -3,6 +3,7 @@
 #include "core/guest/boot.h"
 #include "core/guest/guest.h"
 
+#include "core/guest/hook.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/vm/processor.h"
@@ -123,6 +124,20 @@ static void explain_boot(const struct explanation *e, const struct state *s, con
     explain_line(e, "the VM is not ready until %s%s", condition,
                  vm_counts_as_ready(s, vm) ? "; no VM waits for that, because the check has never passed"
                                            : "");
+}
+
+static void explain_hook(const struct explanation *e, const struct vm *vm)
+{
+    if (vm->set.hook[0] != '\0') {
+        explain_line(e, "hook '%s': if it fails, planned work %s", vm->set.hook,
+                     vm->set.on_hook_failed == HOOK_REFUSE ? "is refused" : "continues");
+    }
+    if (hook_owes_after(vm)) {
+        explain_line(e, "the hook has yet to run 'after %s'", hook_work_key(vm->hook.work));
+    }
+    if (vm->hook.failure[0] != '\0') {
+        explain_line(e, "%s", vm->hook.failure);
+    }
 }
 
 static void explain_guest_cluster(const struct explanation *e, const struct decide *d, const struct vm *vm)
@@ -398,11 +413,14 @@ static bool needs_manual_start(const struct vm *vm)
            !vm_may_be_at_site(vm) && vm->reverting[0] == '\0' && !vm_comes_back(vm);
 }
 
-/* Whether the VM's job is running on a healthy node, so that the VM is waiting but not blocked. */
+/* Whether the VM's job or hook is running on a healthy node, so that the VM is waiting but not blocked. */
 static bool vm_job_is_progressing(const struct decide *d, const struct vm *vm)
 {
     const struct job *j = vm->job != 0 ? state_job(d->s, vm->job) : NULL;
 
+    if (j == NULL && hook_before_is_awaited(d->s, vm)) {
+        return hook_guest_is_callable(vm) && decide_ready(d, vm->claim[0].node);
+    }
     return j != NULL && decide_ready(d, j->node) && decide_unheard(d, j->node) == NULL;
 }
 
@@ -449,6 +467,7 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
     explain_replica(e, vm);
     explain_rules(e, &d, vm);
     explain_guest_cluster(e, &d, vm);
+    explain_hook(e, vm);
     explain_host_dependencies(e, vm);
     place_plan(&d, s->vm, s->vms);
     room_plan_round(&d, false);

@@ -7,6 +7,7 @@
 #include "core/guest/guest.h"
 #include "core/age.h"
 #include "core/guest/boot.h"
+#include "core/guest/hook.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
@@ -111,7 +112,7 @@ const char *app_check_why_no_action(const struct state *s, const struct vm *vm)
         return "on_check_failed=report";
     }
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING || vm->wanted != WANT_RUNNING || vm->op != 0 ||
-        vm->job != 0 || vm->check.index < vm->changed) {
+        vm->job != 0 || hook_is_active(vm) || vm->check.index < vm->changed) {
         return "the VM is busy, or has changed since the check";
     }
     if (!app_check_passed_on_current_node(vm)) {

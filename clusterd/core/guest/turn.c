@@ -7,6 +7,7 @@
 #include "common/units.h"
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 
 #define REST_HEARTBEATS 5
 #define REST_MIN_MS     5000
@@ -136,6 +137,18 @@ static const struct vm *find_other_member_holding_turn(const struct decide *d, c
     return NULL;
 }
 
+/* G5: a member's turn begins with its hook, or two members could hand their roles to each other. */
+static const struct vm *find_other_member_in_hook(const struct decide *d, const struct rule *r,
+                                                  const struct vm *vm)
+{
+    for (unsigned i = 0; i < r->vms; i++) {
+        if (r->vm[i] != vm && hook_serves_migration(d, r->vm[i])) {
+            return r->vm[i];
+        }
+    }
+    return NULL;
+}
+
 bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct rule *r = vm_guests_rule(vm);
@@ -150,7 +163,13 @@ bool turn_allows_migration(struct decide *d, const struct vm *vm, const struct o
     }
     other = find_other_member_holding_turn(d, r, vm);
     if (other == NULL) {
-        return true;
+        other = o->hook == OP_HOOK_NOT_CALLED ? find_other_member_in_hook(d, r, vm) : NULL;
+        if (other != NULL) {
+            decide_note(d,
+                        "the hook of guest cluster member '%s' must first finish its migration (rule %llu)",
+                        other->name, (unsigned long long)r->id);
+        }
+        return other == NULL;
     }
     state = why_member_is_unresponsive(other);
     if (other->turn.overdue && state != NULL) {

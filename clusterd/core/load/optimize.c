@@ -2,6 +2,7 @@
 
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 #include "core/node/zone.h"
 #include "core/op/create.h"
 #include "core/vm/images.h"
@@ -57,7 +58,8 @@ bool optimize_vm_can_live_migrate(const struct decide *d, const struct vm *vm)
 
 bool optimize_may_rebalance_vm(const struct decide *d, const struct vm *vm)
 {
-    return vm->set.balance != 0 && optimize_vm_can_live_migrate(d, vm);
+    return vm->set.balance != 0 && !hook_has_refused_recently(d->s, vm) &&
+           optimize_vm_can_live_migrate(d, vm);
 }
 
 node_set optimize_acceptable_targets_for_vm(const struct decide *d, const struct vm *vm)

@@ -4,6 +4,7 @@
  */
 #include "common/units.h"
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 #include "core/vm/blocker.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
@@ -205,7 +206,12 @@ void drain_suggest_remedy(const struct decide *d, const struct vm *vm, char out[
         return;
     }
     p.avoid = NODE_BIT(n->id);
-    if (vm->disk_job[0] != '\0') {
+    if (hook_blocks_drain(vm, drain)) {
+        text_format(out, TEXT_SIZE,
+                    "repair the guest, and drain the node again; or move the VM anyway: clusterctl vm "
+                    "migrate %s --force",
+                    vm->name);
+    } else if (vm->disk_job[0] != '\0') {
         vm_suggest_ending_disk_job(d->s, vm, out);
     } else if (drain_choose_op_kind(d, vm, drain) == OP_NONE) {
         suggest_setting_changes(d, vm, drain, out);

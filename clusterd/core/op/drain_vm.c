@@ -1,6 +1,7 @@
 /* drain_vm.c - decides how one VM leaves a draining node (REQ-F5). */
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
+#include "core/guest/hook.h"
 #include "core/vm/condition.h"
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
@@ -141,7 +142,7 @@ bool vm_would_stay_off_if_stopped(const struct decide *d, const struct vm *vm)
  * would not be restarted, because they would otherwise lose power. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    if (strcmp(drain->blocked, "shutdown") != 0) {
+    if (strcmp(drain->blocked, "shutdown") != 0 || hook_blocks_drain(vm, drain)) {
         return false;
     }
     if (vm_holds_last_copy_of_image(d->s, vm, NULL)) { /* D11 */
@@ -195,7 +196,7 @@ enum op_kind drain_op_kind_ignoring_deadline(const struct decide *d, const struc
 {
     enum op_kind kind = drain_op_kind_if_savable(d, vm, drain);
 
-    if (drill_owns_op(d->s, drain) && kind != OP_LIVE) { /* N9 */
+    if (hook_blocks_drain(vm, drain) || (drill_owns_op(d->s, drain) && kind != OP_LIVE)) { /* G5, N9 */
         return OP_NONE;
     }
     if ((drain->flags & EVF_LOSS) != 0 && vm_find_volume_lost_on_node(d->s, vm, drain->node) != NULL) {

@@ -4,6 +4,7 @@
  */
 #include "core/op/op.h"
 #include "core/guest/boot.h"
+#include "core/guest/hook.h"
 
 static int begin_vm_reset(struct apply *a)
 {
@@ -32,6 +33,7 @@ static void handle_vm_reset_end(struct apply *a, const struct op *o)
 
     if (vm != NULL && o->state == OPS_DONE) {
         guest_forget(vm);
+        hook_record_boot(vm);
         boot_record_reset(a, vm);
         boot_record_progress(a, vm);
     }

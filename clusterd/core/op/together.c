@@ -329,6 +329,8 @@ void together_handle_child_op_end(struct apply *a, const struct op *child_op, en
         op_cancel_parts(a, o->id,
                         WORDING(a->s, "the migration of another VM in the same 'together' rule was cancelled",
                                 "one that rules keep together with it was called off"));
+    } else if (state_vm(a->s, child_op->subject)->hook.refused_in == o->id && !op_is_spent(o)) {
+        start_moving_back(o); /* G5: another attempt would only call the hooks again */
     } else if ((o->phase & TRY_FAILED) == 0) {
         o->phase |= TRY_FAILED;
         o->tries++;

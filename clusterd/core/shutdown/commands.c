@@ -128,7 +128,7 @@ static bool is_allowed_during_shutdown(enum event_kind kind)
         [EV_CMD_SHUTDOWN] = true,    [EV_CMD_OP_CANCEL] = true,     [EV_CMD_VM_STOP] = true,
         [EV_CMD_VM_SET] = true,      [EV_CMD_OPTION_SET] = true,    [EV_CMD_NODE_CONFIRM_DOWN] = true,
         [EV_CMD_NODE_FENCE] = true,  [EV_CMD_BACKUP_REPORT] = true, [EV_CMD_REPLICA_REPORT] = true,
-        [EV_CMD_SITE_REPORT] = true,
+        [EV_CMD_SITE_REPORT] = true, [EV_CMD_BACKUP_HOOK] = true,
     };
 
     return allowed[kind];

@@ -98,6 +98,7 @@ static int record_request(struct apply *a, struct vm *vm, const char *to)
     text_copy(r->to, sizeof r->to, to);
     r->keep = keep;
     r->by_operator = has_flag(a, "by_operator");
+    r->overrides_hook = a->s->level >= HOOK_LEVEL && (a->e->flags & EVF_OVERRIDE_HOOK) != 0;
     free(vm->backup.request);
     free(vm->backup.deleted);
     vm->backup.request = r;

@@ -7,6 +7,7 @@
 
 #include "core/guest/guest.h"
 #include "core/guest/boot.h"
+#include "core/guest/hook.h"
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
@@ -304,7 +305,7 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
 {
     const char *fault = app_check_find_host_fault(c->local->st, vm);
 
-    if (fault != NULL || vm->op != 0) {
+    if (fault != NULL || vm->op != 0 || hook_is_active(vm)) {
         begin_check_grace_period(c, v, vm); /* the guest needs time to recover from the fault or operation */
         report_check_state(c, v, vm, CHECK_UNKNOWN,
                            fault != NULL ? fault : "an operation on the VM is in progress");
