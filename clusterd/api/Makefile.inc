@@ -9,6 +9,7 @@ libapi_a_SOURCES = \
 	clusterd/api/request.c clusterd/api/request.h \
 	clusterd/api/route.h \
 	clusterd/api/run.c clusterd/api/run.h \
+	clusterd/api/redfish.c \
 	clusterd/api/v1.c \
 	clusterd/api/vms.c clusterd/api/vms.h
 libapi_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)

@@ -8,7 +8,7 @@
 #define TOKEN_MAX  256
 #define JSON_DEPTH 8
 
-static const struct api_route *const route_lists[] = {v1_routes};
+static const struct api_route *const route_lists[] = {v1_routes, redfish_routes};
 
 /* ---- replies ---- */
 
