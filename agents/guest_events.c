@@ -1,6 +1,7 @@
 /*
- * guest_events.c - listens for libvirt's events about watchdogs and panics, most of which leave no other
- * trace. clusterd starts this program with the agent parameters hypervisor, lock_dir and libvirt_run_dir.
+ * guest_events.c - listens for libvirt's events about watchdogs, panics and reboots, most of which leave no
+ * other trace. clusterd starts this program with the agent parameters hypervisor, lock_dir and
+ * libvirt_run_dir.
  *
  * It prints a GUEST_FAILURE_LINE if the guest's QEMU keeps running. If the watchdog ends QEMU, it leaves a
  * note from which vm/cause.c names the cause. It exits with 0 when libvirtd closes the connection.
@@ -27,9 +28,10 @@ struct unreported {
 
 static GHashTable *unreported; /* by UUID */
 static GHashTable *dumping;    /* the UUIDs of the guests whose watchdog has begun a core dump */
+static GHashTable *rebooted;   /* the UUIDs of the guests whose reboot is unreported */
 static int print_timer;
 
-static void print_failures(int timer, void *unused)
+static void print_events(int timer, void *unused)
 {
     GHashTableIter iter;
     gpointer uuid, value;
@@ -42,17 +44,28 @@ static void print_failures(int timer, void *unused)
         printf(GUEST_FAILURE_LINE "\n", (const char *)uuid, u->kind, u->count);
         g_hash_table_iter_remove(&iter);
     }
+    g_hash_table_iter_init(&iter, rebooted);
+    while (g_hash_table_iter_next(&iter, &uuid, NULL)) {
+        printf(GUEST_REBOOT_PREFIX "%s\n", (const char *)uuid);
+        g_hash_table_iter_remove(&iter);
+    }
     (void)fflush(stdout);
     virEventUpdateTimeout(timer, -1);
+}
+
+/* Call it before an event is added. */
+static void schedule_printing(void)
+{
+    if (g_hash_table_size(unreported) + g_hash_table_size(rebooted) == 0) {
+        virEventUpdateTimeout(print_timer, COALESCE_MS);
+    }
 }
 
 static void add_failure(const char *uuid, enum guest_failure kind)
 {
     struct unreported *u = g_hash_table_lookup(unreported, uuid);
 
-    if (g_hash_table_size(unreported) == 0) {
-        virEventUpdateTimeout(print_timer, COALESCE_MS);
-    }
+    schedule_printing();
     if (u == NULL) {
         u = g_new0(struct unreported, 1);
         (void)g_hash_table_insert(unreported, g_strdup(uuid), u);
@@ -135,6 +148,16 @@ static int on_lifecycle(virConnectPtr conn, virDomainPtr dom, int event, int det
     return 0;
 }
 
+static void on_reboot(virConnectPtr conn, virDomainPtr dom, void *unused)
+{
+    char uuid[VIR_UUID_STRING_BUFLEN] = "";
+
+    (void)conn, (void)unused;
+    (void)virDomainGetUUIDString(dom, uuid);
+    schedule_printing();
+    (void)g_hash_table_add(rebooted, g_strdup(uuid));
+}
+
 static bool subscribe(virConnectPtr conn, int event_id, void (*callback)(void))
 {
     return virConnectDomainEventRegisterAny(conn, NULL, event_id, VIR_DOMAIN_EVENT_CALLBACK(callback), NULL,
@@ -144,16 +167,17 @@ static bool subscribe(virConnectPtr conn, int event_id, void (*callback)(void))
 static bool listen_until_disconnected(virConnectPtr conn)
 {
     if (!subscribe(conn, VIR_DOMAIN_EVENT_ID_WATCHDOG, (void (*)(void))on_watchdog) ||
+        !subscribe(conn, VIR_DOMAIN_EVENT_ID_REBOOT, (void (*)(void))on_reboot) ||
         !subscribe(conn, VIR_DOMAIN_EVENT_ID_LIFECYCLE, (void (*)(void))on_lifecycle)) {
         return false;
     }
-    print_timer = virEventAddTimeout(-1, print_failures, NULL, NULL);
+    print_timer = virEventAddTimeout(-1, print_events, NULL, NULL);
     while (virConnectIsAlive(conn) == 1) {
         if (print_timer < 0 || virEventRunDefaultImpl() < 0) {
             return false;
         }
     }
-    print_failures(print_timer, NULL);
+    print_events(print_timer, NULL);
     return true;
 }
 
@@ -165,6 +189,7 @@ int main(void)
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     unreported = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     dumping = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    rebooted = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     while (has_event_loop && virt_open(ocf_get("hypervisor"), true, &conn, NULL) != RC_OK) {
         g_usleep(CONNECT_MS * G_TIME_SPAN_MILLISECOND);
     }

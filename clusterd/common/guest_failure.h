@@ -39,6 +39,8 @@ enum guest_failure {
 
 /* A line of agents/guest_events.c: the VM's UUID, its last enum guest_failure, and the number of failures. */
 #define GUEST_FAILURE_LINE "progress: %36s %u %u"
+/* The other kind of line, which is not a failure: the guest with the UUID that follows has been reset. */
+#define GUEST_REBOOT_PREFIX "progress: rebooted "
 
 /* `failure` must be below GUEST_FAILURES. */
 static inline enum failure_outcome guest_failure_outcome(uint64_t failure)

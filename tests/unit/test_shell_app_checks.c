@@ -6,6 +6,7 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include "common/guest_failure.h"
 #include "core/guest/boot.h"
 #include "tests/unit/shell_kit.h"
 
@@ -170,6 +171,25 @@ static void a_booting_guest_is_not_shutting_down(void **state)
     kit_close(&k);
 }
 
+static void a_guest_that_reboots_itself_is_not_ready_until_its_check_passes_again(void **state)
+{
+    struct kit_run *earlier;
+    struct kit k;
+
+    (void)state;
+    set_up(&k, "1000");
+    earlier = await_check(&k, true);
+    shell_guest_failed(k.sh, GUEST_REBOOT_PREFIX UUID);
+    kit_end(&k, earlier, 0, PASSED);
+    kit_pass(&k, 100);
+    assert_false(vm_is_ready(shell_state(k.sh), web(&k)));
+    answer_checks(&k, 30, SHUTTING_DOWN FAILED); /* it installs updates before its guest agent starts */
+    assert_int_equal(web(&k)->check.state, CHECK_UNKNOWN);
+    answer_checks(&k, 1, PASSED);
+    assert_true(vm_is_ready(shell_state(k.sh), web(&k)));
+    kit_close(&k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +200,7 @@ int main(void)
         cmocka_unit_test(the_result_of_a_replaced_check_is_ignored),
         cmocka_unit_test(boot_probes_are_frequent_and_never_count_as_failures),
         cmocka_unit_test(a_booting_guest_is_not_shutting_down),
+        cmocka_unit_test(a_guest_that_reboots_itself_is_not_ready_until_its_check_passes_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

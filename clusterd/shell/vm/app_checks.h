@@ -27,6 +27,7 @@ struct checked_vm {
     uint64_t boot_probed_ms, boot_probes_end_ms;
     enum check_round probing; /* the run whose result is awaited */
     bool stopping;     /* the current check has found that a shutdown began less than stop_timeout_ms ago */
+    bool rebooted;     /* the guest has rebooted itself since the check last passed */
     unsigned failures; /* consecutive failures */
     /* The disks whose storage might be causing the failures, one bit per disk. The first failed check sets
      * all bits, and a bit is cleared when the disk's volume is seen to work. */
@@ -53,6 +54,9 @@ struct app_checks {
 
 extern const struct probe app_checks_probe;
 
+/* Takes a line of agents/guest_events.c. If it reports the reboot of a ready VM, the VM is no longer ready.
+ */
+void app_checks_handle_reboot_line(struct app_checks *c, const char *line);
 /* Records that this node has just checked the volume successfully. */
 void app_checks_mark_volume_healthy(struct app_checks *c, const char *volume);
 
