@@ -120,6 +120,7 @@ libcli_a_SOURCES = \
 	cli/recoveries/old_rows.c cli/recoveries/old_rows.h \
 	cli/recoveries/old_vms.c \
 	cli/recoveries/recoveries.c cli/recoveries/recoveries.h \
+	cli/recoveries/steps.c \
 	cli/recoveries/text.c \
 	cli/recoveries/vms.c \
 	cli/replica/arrival.c cli/replica/arrival.h \

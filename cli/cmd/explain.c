@@ -8,6 +8,7 @@
 #include "request/query.h"
 #include "recoveries/recoveries.h"
 
+#include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -92,7 +93,7 @@ static void print_outlook(struct json_object *document)
         printf("%s\n", out_text(document, "outlook"));
         return;
     }
-    printf("detecting the loss takes %s, and fencing about %s; each guest's boot time is additional\n",
+    printf("detecting the loss takes %s, and fencing about %s\n",
            duration_text(out_int(document, "detection_ms")).text,
            duration_text(out_int(document, "fence_ms")).text);
     if (!out_is_null(document, "drill_passed")) {
@@ -101,9 +102,41 @@ static void print_outlook(struct json_object *document)
     }
 }
 
+static void add_ready_cell(struct table *t, struct json_object *failover)
+{
+    if (out_is_null(failover, "ready_ms")) {
+        table_cell(t, "-");
+    } else if (!g_str_has_prefix(out_text(failover, "boot"), "measured")) {
+        table_cell(t, "not measured");
+    } else {
+        table_cell(t, "%s%s", out_is_null(failover, "unmeasured") ? "" : "over ",
+                   duration_text(out_int(failover, "ready_ms")).text);
+    }
+}
+
+static void add_reason_cell(struct table *t, struct json_object *failover)
+{
+    if (out_is_null(failover, "waits_for")) {
+        table_cell(t, "%s", out_text(failover, "why"));
+    } else {
+        table_cell(t, "waits for %s%s; %s", out_text(failover, "waits_for"),
+                   out_bool(failover, "wait_times_out") ? " until start_after_timeout_ms" : "",
+                   out_text(failover, "why"));
+    }
+}
+
+static void print_tags(struct json_object *tags)
+{
+    for (size_t i = 0; i < out_length(tags); i++) {
+        struct json_object *tag = json_object_array_get_idx(tags, i);
+
+        printf("%stag %s: %s\n", i == 0 ? "\n" : "", out_text(tag, "tag"), out_text(tag, "text"));
+    }
+}
+
 static void print_failovers(struct json_object *document)
 {
-    static const char *const titles[] = {"VM", "RESTARTS ON", "DOWN FOR", "REASON"};
+    static const char *const titles[] = {"VM", "RESTARTS ON", "RUNS AFTER", "READY AFTER", "REASON"};
     struct json_object *list = out_get(document, "failovers");
     struct table *t;
 
@@ -122,9 +155,11 @@ static void print_failovers(struct json_object *document)
         table_cell(t, "%s", out_text(o, "to"));
         table_cell(t, "%s%s", known ? duration_text(out_int(o, "down_ms")).text : "-",
                    known && !out_bool(o, "measured") ? " (guess)" : "");
-        table_cell(t, "%s", out_text(o, "why"));
+        add_ready_cell(t, o);
+        add_reason_cell(t, o);
     }
     table_print(t, 0);
+    print_tags(out_get(document, "tags"));
     print_room_steps(document, false, "the cluster would make room automatically");
     print_room_steps(document, true, "`clusterctl make-room` would then start more VMs");
 }

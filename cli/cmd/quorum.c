@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define TAGS_SHOWN 20
+
 static void print_members(struct json_object *list)
 {
     struct table *t = table_new(5);
@@ -81,6 +83,19 @@ static void print_forecasts(struct json_object *forecasts)
     }
 }
 
+static void print_tag_forecasts(struct json_object *tags)
+{
+    for (size_t i = 0; i < out_length(tags) && i < TAGS_SHOWN; i++) {
+        struct json_object *tag = json_object_array_get_idx(tags, i);
+
+        printf("%s  %s, if %s crashes: %s\n", i == 0 ? "\nThe worst crash of one host for each tag:\n" : "",
+               out_text(tag, "tag"), out_text(tag, "node"), out_text(tag, "text"));
+    }
+    if (out_length(tags) > TAGS_SHOWN) {
+        printf("  and %zu more; to see all: clusterctl --json quorum\n", out_length(tags) - TAGS_SHOWN);
+    }
+}
+
 static void print_votes(struct json_object *q)
 {
     if (out_bool(q, "quorate")) {
@@ -120,6 +135,7 @@ static void print_quorum(struct json_object *q)
         print_forecasts(out_get(q, "forecasts"));
         print_forecasts(out_get(q, "zone_forecasts"));
         print_wiring(out_get(q, "wiring"));
+        print_tag_forecasts(out_get(q, "tag_forecasts"));
     }
 }
 

@@ -524,7 +524,7 @@ interface ExplainedVm {
     waits: string | null;
 }
 
-/** `to` and `down_ms` are null unless the outcome is a restart. */
+/** `to`, `down_ms`, `ready_ms` and `boot` are null unless the outcome is a restart. The times count from the failure. */
 interface Failover {
     vm: string;
     outcome: "restart" | "down" | "unknown";
@@ -533,8 +533,18 @@ interface Failover {
     to: string | null;
     /** The node that could take the VM, even if `cause` prevents the restart. */
     candidate: string | null;
+    /** Until QEMU runs. */
     down_ms: number | null;
+    /** The start of QEMU. */
     measured: boolean;
+    ready_ms: number | null;
+    /** The last: no check and no guest agent. */
+    boot: "measured-after-crash" | "measured" | "not-measured" | "not-observable" | null;
+    /** This VM or one before it, if its boot is not measured. The times are then lower bounds. */
+    unmeasured: string | null;
+    /** The VM of start_after that delays it longest. */
+    waits_for: string | null;
+    wait_times_out: boolean;
     why: string | null;
 }
 
@@ -612,6 +622,8 @@ interface Forecast {
     after_ms: number | null;
     /** A part of after_ms. */
     start_ms: number | null;
+    /** How much later the last VM starts, because of start_after and the start limits. */
+    wait_ms: number | null;
     /** When the watchdog resets a host whose VMs cannot be stopped. */
     reset_ms: number | null;
     text: string;
@@ -942,6 +954,8 @@ interface NodeExplanation {
 
 interface NodeLoss {
     failovers: Failover[];
+    /** Those of the VMs that the loss affects. */
+    tags: TagForecast[];
     room_steps: RoomStep[];
     needs_approval: boolean;
     detection_ms: number;
@@ -1239,6 +1253,8 @@ interface Quorum {
     wiring: Wiring | null;
     forecasts: Forecast[];
     zone_forecasts: ZoneForecast[];
+    /** For each tag, the crash of one host that is worst for it. */
+    tag_forecasts: TagForecast[];
     /** A sentence: which nodes the cluster can lose. */
     next_loss?: string | null;
     /** The voters that a cold start needs, unless any majority of the hosts is enough. */
@@ -1297,6 +1313,12 @@ interface RecoveredVm {
     up: string | null;
     /** When the guest agent first responded. */
     guest: string | null;
+    ready: string | null;
+    /** The VM of start_after that delayed it longest. */
+    waited_for: string | null;
+    /** When that wait ended. */
+    released: string | null;
+    wait_timed_out: boolean;
     state: "waiting" | "starting" | "up" | "failed";
     /** Why the new node was chosen, or why the VM is not up. */
     why: string | null;
@@ -1335,7 +1357,11 @@ interface Recovery {
     back: string | null;
     /** When all VMs that should run were up again. */
     ended: string | null;
-    /** Of the VM that came up last. */
+    /** When they were all ready. */
+    ready: string | null;
+    /** The VM that was ready last, after the VMs that it has waited for (start_after). */
+    chain: string[];
+    /** Of that chain. */
     slowest: RecoveryStep | null;
     vms: RecoveredVm[];
     /** The VMs that were shut down to make room. For them, `lost` is when they stopped. */
@@ -1362,9 +1388,9 @@ interface RecoveryPointList {
     points: KnownRecoveryPoint[];
 }
 
+/** order: a wait for start_after that the chain does not explain. turn: the wait in the start queues. application: from the guest agent's first response until the check passed. */
 interface RecoveryStep {
-    /** turn: the wait in the node's start queue. */
-    part: "detect" | "confirm" | "place" | "turn" | "start" | "guest";
+    part: "detect" | "confirm" | "place" | "order" | "turn" | "start" | "guest" | "application";
     ms: number;
     vm: string | null;
     hint: string | null;
@@ -1754,6 +1780,21 @@ interface SupportReport {
     nodes: ReportedNode[];
     bytes: number;
     warning?: string;
+}
+
+/** When all VMs with a tag would be ready again. Lists have the worst outcome first. */
+interface TagForecast {
+    tag: string;
+    outcome: "restart" | "down" | "unknown";
+    /** The VM that is ready last or stays down, and its present node. */
+    vm: string;
+    /** The VM that is ready last or stays down, and its present node. */
+    node: string;
+    /** From the failure. */
+    ready_ms: number | null;
+    /** A VM whose boot is not measured. ready_ms is then a lower bound. */
+    unmeasured: string | null;
+    text: string;
 }
 
 interface Token {

@@ -1,4 +1,4 @@
-/* timeline.js - draws a recovery as a chart with one bar per VM, from the node's loss until the VM is up again. */
+/* timeline.js - draws a recovery as a chart with one bar per VM, from the node's loss until the VM is ready. */
 import {element, svg} from "./dom.js";
 import {seconds} from "./moments.js";
 
@@ -6,20 +6,22 @@ import {seconds} from "./moments.js";
 const PARTS = /** @type {const} */ ([
     {part: "confirm", until: "confirmed", label: "power-off confirmation"},
     {part: "place", until: "decided", label: "placement"},
+    {part: "order", until: "released", label: "wait for another VM"},
     {part: "turn", until: "started", label: "start queue"},
     {part: "start", until: "up", label: "VM start"},
+    {part: "guest", until: "ready", label: "guest boot"},
 ]);
 
-/** Labels of the steps that the chart omits, because they are before the loss or after the VM is up. */
-const BESIDE = {detect: "failure detection", guest: "guest boot"};
+/** Labels of the steps that have no bar, because they are before the loss or a part of the guest's boot. */
+const BESIDE = {detect: "failure detection", application: "application start"};
 
 const NAMED_MAX = 40; // with more VMs, the bars are thin and have no labels
 const HEIGHT = 20, THIN = 4, AXIS = 22;
 const STEPS = 6;
 
-/** @param {"detect"|"confirm"|"place"|"turn"|"start"|"guest"} part */
+/** @param {RecoveryStep["part"]} part */
 export const partLabel = (part) => (
-    part === "detect" || part === "guest" ? BESIDE[part] : PARTS.find((p) => p.part === part)?.label || part);
+    part === "detect" || part === "application" ? BESIDE[part] : PARTS.find((p) => p.part === part)?.label || part);
 
 /** @param {string|null} time */
 const ms = (time) => (time ? Date.parse(time) : null);
@@ -33,7 +35,7 @@ function length(recovery) {
     const times = vms.flatMap((vm) => PARTS.map((p) => ms(vm[p.until])));
     const lost = Date.parse(recovery.lost);
     const known = Math.max(lost, ms(recovery.confirmed) || 0, ...times.map((t) => t || 0)) - lost;
-    const isOpen = !recovery.confirmed || vms.some((vm) => !vm.up && !vm.closed);
+    const isOpen = !recovery.confirmed || vms.some((vm) => !vm.ready && !vm.closed);
     // An unfinished recovery extends to now, but with a limit, so that a VM waiting for days does not shrink the rest.
     const open = isOpen ? Math.min(Date.now() - lost, 3 * known + 10000) : 0;
 
@@ -66,19 +68,21 @@ function line(vm, lost, all, y, height) {
     let from = Date.parse(vm.lost) - lost; // a displaced VM stopped later
 
     for (const [i, {part, until, label}] of PARTS.entries()) {
-        if (!vm[until] && PARTS.slice(i).some((p) => vm[p.until])) {
-            continue; // the audit trail lacks this step's time, but has a later one
+        if (!vm[until] && (part === "order" || PARTS.slice(i).some((p) => vm[p.until]))) {
+            continue; // the VM has not waited, or the audit trail lacks this step's time but has a later one
         }
         const end = ms(vm[until]), to = end === null ? all : Math.min(end - lost, all);
 
         if (to > from && (end !== null || !vm.closed)) {
-            const not = end === null ? ` so far; not finished: ${vm.error || vm.why || vm.state}` : "";
+            const why = vm.up ? "the VM is not ready" : vm.error || vm.why || vm.state;
+            const not = end === null ? ` so far; not finished: ${why}` : "";
+            const whom = part === "order" && vm.waited_for ? ` (${vm.waited_for})` : "";
 
             bars.push(svg("rect", {
-                class: end !== null ? part : `${part} open${vm.error ? " failed" : ""}`,
+                class: end !== null ? part : `${part} open${vm.error && !vm.up ? " failed" : ""}`,
                 x: percent(from, all), width: percent(to - from, all), y,
                 height: height > THIN ? height - 6 : height,
-            }, svg("title", {}, `${vm.vm}: ${label}, ${seconds(to - from)}${not}`)));
+            }, svg("title", {}, `${vm.vm}: ${label}${whom}, ${seconds(to - from)}${not}`)));
         }
         if (end === null) {
             break;

@@ -14,12 +14,29 @@ import {story} from "./story.js";
 import {overview} from "./view_overview.js";
 import {unfiltered, vmTable} from "./vm_table.js";
 
+const TAGS_SHOWN = 10; // the worst ones
+
 /** @param {NodeLoss} loss */
 function outlook({outlook: obstacle, detection_ms: detection, fence_ms: fencing}) {
     return obstacle || fencing === null ? element("p", {class: "bad"}, obstacle && capitalized(obstacle))
-        : element("p", {}, `Detecting the loss takes ${seconds(detection)}, and fencing about ${seconds(fencing)}. `,
-            "Each guest's boot time is additional.");
+        : element("p", {}, `Detecting the loss takes ${seconds(detection)}, and fencing about ${seconds(fencing)}.`);
 }
+
+/** @param {TagForecast} f */
+const tagOutlook = (f) =>
+    element("p", {class: f.outcome === "down" && "bad"}, "Tag ", element("b", {}, f.tag), `: ${f.text}`);
+
+/** @param {Failover} failover */
+function readyAfter({ready_ms: ms, boot, unmeasured}) {
+    if (ms === null) {
+        return "-";
+    }
+    return boot?.startsWith("measured") ? `${unmeasured ? "over " : ""}${seconds(ms)}` : "not measured";
+}
+
+/** @param {Failover} failover */
+const reason = ({why, waits_for: first, wait_times_out: timesOut}) =>
+    [first && `waits for ${first}${timesOut ? " until start_after_timeout_ms" : ""}`, why].filter(Boolean).join("; ");
 
 /** @param {Failover} failover */
 const target = ({to, outcome}) =>
@@ -41,15 +58,16 @@ function ifLost(name) {
             }
             const loss = await call("explain", "node", "--if-lost", "--", name);
 
-            intro.replaceChildren(outlook(loss));
+            intro.replaceChildren(outlook(loss), ...loss.tags.slice(0, TAGS_SHOWN).map(tagOutlook));
             return [...loss.failovers.filter((one) => !one.to), ...loss.failovers.filter((one) => one.to)];
         },
         key: (failover) => failover.vm,
         columns: {
             VM: (failover) => link("vm", failover.vm),
             "Restarts on": target,
-            "Down for": ({down_ms: ms, measured}) => (ms ? `${seconds(ms)}${measured ? "" : " (estimate)"}` : "-"),
-            Reason: (failover) => failover.why || "-",
+            "Runs after": ({down_ms: ms, measured}) => (ms ? `${seconds(ms)}${measured ? "" : " (estimate)"}` : "-"),
+            "Ready after": readyAfter,
+            Reason: (failover) => reason(failover) || "-",
         },
     }));
 }

@@ -2,7 +2,7 @@
 import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
 import {gapNotice} from "./entries.js";
-import {trouble} from "./hints.js";
+import {hint, trouble} from "./hints.js";
 import {seconds, when} from "./moments.js";
 import {counted, link, state} from "./parts.js";
 import {keepCurrent} from "./refresh.js";
@@ -51,33 +51,38 @@ function summary(r) {
     const countUp = (/** @type {RecoveredVm[]} */ list) => list.filter((vm) => vm.up).length, up = countUp(r.vms);
     const vms = r.vms.length === 0 ? r.confirmed && !r.room_for && ", no VMs needed a restart"
         : `, ${up} of ${counted(r.vms.length, "VM")} up${r.ended && up > 0 ? ` after ${lasted(r.lost, r.ended)}` : ""}`;
+    const ready = r.ended && r.ready !== r.ended &&
+        (r.ready ? `, ready after ${lasted(r.lost, r.ready)}` : ", not ready");
     const displaced = r.displaced.length > 0 &&
         `, ${countUp(r.displaced)} of ${counted(r.displaced.length, "displaced VM")} up`;
     const slowest = r.slowest && `; slowest step: ${partLabel(r.slowest.part)} ` +
         `(${seconds(r.slowest.ms)}${r.slowest.vm ? `, ${r.slowest.vm}` : ""})`;
 
-    return beginning(r) + (vms || "") + (displaced || "") + (slowest || "");
+    return beginning(r) + (vms || "") + (ready || "") + (displaced || "") + (slowest || "");
 }
 
 /** @param {RecoveredVm} vm */
 function row(vm) {
     const word = vm.closed || (vm.displaced_by && vm.state === "waiting" ? "displaced" : vm.state);
     const remarks = [vm.former_name && `formerly ${vm.former_name}`,
-        vm.displaced_by && vm.up && `displaced by ${vm.displaced_by}`];
+        vm.displaced_by && vm.up && `displaced by ${vm.displaced_by}`,
+        vm.waited_for && `${vm.wait_timed_out ? "timed out waiting" : "waited"} for ${vm.waited_for}`];
 
     return element("tr", {},
         element("th", {scope: "row"}, vm.closed === "removed" ? vm.vm : link("vm", vm.vm)),
         element("td", {}, state(word)),
         element("td", {}, vm.to ? link("node", vm.to) : "-"),
-        ...[lasted(vm.confirmed, vm.decided), lasted(vm.decided, vm.started), lasted(vm.started, vm.up),
-            lasted(vm.lost, vm.up)].map((text) => element("td", {class: "number"}, text)),
+        ...[lasted(vm.confirmed, vm.decided), lasted(vm.decided, vm.released),
+            lasted(vm.released || vm.decided, vm.started), lasted(vm.started, vm.up), lasted(vm.lost, vm.up),
+            lasted(vm.lost, vm.ready)].map((text) => element("td", {class: "number"}, text)),
         element("td", {}, [...remarks, vm.why].filter(Boolean).join("; "),
             vm.error !== vm.why && vm.error && element("p", {class: "hint"}, vm.error)));
 }
 
 /** @param {Recovery} r */
 function table(r) {
-    const heads = ["VM", "State", "New node", "Placement", "Start queue", "VM start", "Total", "Reason"];
+    const heads = ["VM", "State", "New node", "Placement", "Start order", "Start queue", "VM start", "Up after",
+        "Ready after", "Reason"];
 
     return element("div", {class: "wide"}, element("table", {},
         element("thead", {}, element("tr", {}, ...heads.map((h) => element("th", {scope: "col"}, h)))),
@@ -114,7 +119,7 @@ function folded(title, open, draw, toggled = () => {}) {
 const keyOf = (r) => `${r.node} ${r.vm} ${r.lost}`;
 
 /** @param {Recovery} r whether its times still grow */
-const isOpen = (r) => r.ended === null && !r.incomplete;
+const isOpen = (r) => r.ready === null && !r.incomplete;
 
 /** @type {View} */
 export const recoveries = {
@@ -134,6 +139,8 @@ export const recoveries = {
 
             return folded(text, opened.get(key) ?? i === 0, () => [
                 element("p", {}, "Reason: ", r.why),
+                ...(r.chain.length > 1 ? [element("p", {}, `Start order: ${r.chain.join(" → ")}`)] : []),
+                ...(r.slowest?.hint ? [element("div", {}, hint(`to speed this up: ${r.slowest.hint}`))] : []),
                 ...(r.error ? [element("p", {role: "alert"}, `Fencing attempts: ${r.fences}; last error: ${r.error}`)]
                     : []),
                 ...(r.vms.length + r.displaced.length === 0 ? [] : [

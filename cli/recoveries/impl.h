@@ -12,6 +12,8 @@ struct known_vm {
     char name[NAME_SIZE], starts_on[NAME_SIZE];
     struct recovered *last; /* its entry in its last recovery, or NULL */
     int64_t up_ms;
+    bool boots;         /* it runs, but is not ready */
+    int64_t settled_ms; /* when it last became ready, or failed to start */
     /* LEGACY: an unexpected stop that is in no recovery yet. */
     int64_t ended_ms;
     char why[RECOVERY_TEXT];
@@ -85,6 +87,13 @@ struct recovery *vms_add_crash(struct recoveries *r, const struct row *e, const 
 /* Adds the VMs that were starting on a lost node to its recovery. */
 void vms_add_interrupted_starts(struct recoveries *r, struct recovery *v);
 void vms_close(struct known_vm *vm, enum recovered_closed how);
+
+/* ---- steps.c ---- */
+
+/* Returns when the VM was ready, or 0. If nothing waited for its boot, its guest agent's response counts. */
+int64_t steps_ready_ms(const struct recovered *p);
+/* Adds `chain` and `slowest` to the recovery's JSON object. */
+void steps_put_chain_and_slowest(struct json_object *o, const struct recovery *v);
 
 /* ---- old_vms.c: LEGACY ---- */
 

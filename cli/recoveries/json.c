@@ -1,11 +1,9 @@
-/* json.c - converts recoveries to JSON, and finds the slowest step of each. */
+/* json.c - converts recoveries to JSON. */
 #include "recoveries/impl.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-
-#define HINT_MIN_MS 1000 /* a recovery step shorter than this gets no hint on how to speed it up */
 
 static const char *down_confirmation_method_json_name(enum recovery_how how)
 {
@@ -45,95 +43,6 @@ static void put_time(struct json_object *o, const char *key, int64_t ms)
     put_text_or_null(o, key, text);
 }
 
-/* ---- the slowest step ---- */
-
-enum part { DETECT, CONFIRM, PLACE, TURN, START, GUEST, PARTS };
-
-/* If detecting a lost node took at least this long, corosync's token timeout was not the cause. Either the
- * cluster waited for the node's grace period (restart_grace_ms), for example after a loss of quorum, or
- * the node's clusterd hung. */
-#define GRACE_PERIOD_MS 15000
-
-/* Returns a hint on how to shorten the recovery step `step`, or NULL if there is no obvious one. `last_vm_up`
- * is the VM that came up last. */
-static const char *speed_up_hint(const struct recovery *v, const struct recovered *last_vm_up, enum part step)
-{
-    switch (step) {
-    case DETECT:
-        return v->lost_ms - v->heard_ms >= GRACE_PERIOD_MS
-                   ? NULL
-                   : "lower the token timeout in corosync.conf, if the network is reliable enough; check the "
-                     "limits: clusterctl validate --timing";
-    case CONFIRM:
-        return v->error[0] != '\0'
-                   ? "repair the node's fence device, then test it: clusterctl fence test NAME"
-               : v->how == HOW_OPERATOR
-                   ? "add a fence device, so that a lost node is powered off automatically: clusterctl fence "
-                     "add NAME --agent AGENT --nodes NODE KEY=VALUE…"
-               : v->how == HOW_FENCED && v->fences > 0 && strcmp(v->off_by, "watchdog") != 0 &&
-                       v->confirmed_ms - v->fence_ms > v->fence_ms - v->lost_ms
-                   ? "if the fence agent supports it, set power_wait=0 on the fence device; the wait is "
-                     "unnecessary, because the agent checks the power state"
-                   : NULL;
-    case TURN:
-        return "allow more simultaneous VM starts per node: clusterctl option set starts_per_node=N";
-    case START:
-        return last_vm_up->starts > 1 ? "find out why the VM's first start failed: clusterctl events --vm VM"
-                                      : NULL;
-    case GUEST:
-        return "find out what delays the boot: run systemd-analyze blame in the guest";
-    case PLACE:
-    case PARTS:
-        break;
-    }
-    return NULL;
-}
-
-/* Returns when the VM was usable again: when its guest agent responded, or else when it started running. */
-static int64_t vm_usable_again_time_ms(const struct recovered *p)
-{
-    return p->guest_ms != 0 ? p->guest_ms : p->up_ms;
-}
-
-/* Adds the slowest step of the VM that came up last, because that VM determines the recovery's duration. */
-static void put_slowest_step(struct json_object *o, const struct recovery *v)
-{
-    static const char *const parts[PARTS] = {"detect", "confirm", "place", "turn", "start", "guest"};
-    const struct recovered *last = NULL;
-    struct json_object *slowest = NULL;
-
-    for (guint i = 0; i < v->vms->len; i++) {
-        const struct recovered *p = v->vms->pdata[i];
-
-        if (p->up_ms != 0 && (last == NULL || vm_usable_again_time_ms(p) > vm_usable_again_time_ms(last))) {
-            last = p;
-        }
-    }
-    if (last != NULL && last->started_ms != 0) {
-        int64_t times[PARTS + 1] = {v->heard_ms != 0 ? v->heard_ms : v->lost_ms,
-                                    v->lost_ms,
-                                    v->confirmed_ms,
-                                    last->decided_ms,
-                                    last->started_ms,
-                                    last->up_ms,
-                                    vm_usable_again_time_ms(last)};
-        enum part at = CONFIRM;
-
-        for (enum part i = DETECT; i < PARTS; i++) {
-            at = times[i + 1] - times[i] > times[at + 1] - times[at] ? i : at;
-        }
-        slowest = json_object_new_object();
-        put_text_or_null(slowest, "part", parts[at]);
-        put_int(slowest, "ms", times[at + 1] - times[at]);
-        put_text_or_null(slowest, "vm", at <= CONFIRM ? NULL : last->vm);
-        put_text_or_null(slowest, "hint",
-                         times[at + 1] - times[at] < HINT_MIN_MS ? NULL : speed_up_hint(v, last, at));
-    }
-    put_json(o, "slowest", slowest);
-}
-
-/* ---- the document ---- */
-
 static struct json_object *recovered_vm_json(const struct recovery *v, const struct recovered *p)
 {
     static const char *const closed[] = {[CLOSED_NOT] = NULL,
@@ -150,9 +59,13 @@ static struct json_object *recovered_vm_json(const struct recovery *v, const str
     put_time(o, "lost", displaced ? p->displaced_ms : v->lost_ms);
     put_time(o, "confirmed", displaced ? p->displaced_ms : v->confirmed_ms);
     put_time(o, "decided", p->decided_ms);
+    put_time(o, "released", p->released_ms);
     put_time(o, "started", p->started_ms);
     put_time(o, "up", p->up_ms);
     put_time(o, "guest", p->guest_ms);
+    put_time(o, "ready", steps_ready_ms(p));
+    put_text_or_null(o, "waited_for", p->waited_for);
+    put_bool(o, "wait_timed_out", p->wait_timed_out);
     put_text_or_null(o, "state", recovered_state_json_name(p->state));
     put_text_or_null(o, "why", p->state == RECOVERED_UP || p->error[0] == '\0' ? p->place : p->error);
     put_int(o, "starts", p->starts);
@@ -175,6 +88,19 @@ static int64_t recovery_end_time_ms(const struct recovery *v)
             return 0;
         }
         ms = MAX(ms, p->up_ms);
+    }
+    return ms;
+}
+
+static int64_t recovery_ready_time_ms(const struct recovery *v)
+{
+    const GPtrArray *vms = v->room_for[0] != '\0' ? v->displaced : v->vms;
+    int64_t ms = recovery_end_time_ms(v);
+
+    for (guint i = 0; i < vms->len && ms != 0; i++) {
+        const struct recovered *p = vms->pdata[i];
+
+        ms = p->up_ms != 0 && steps_ready_ms(p) == 0 ? 0 : MAX(ms, steps_ready_ms(p));
     }
     return ms;
 }
@@ -217,7 +143,8 @@ static struct json_object *recovery_json(const struct recovery *v)
     put_text_or_null(o, "error", v->error);
     put_time(o, "back", v->back_ms);
     put_time(o, "ended", recovery_end_time_ms(v));
-    put_slowest_step(o, v);
+    put_time(o, "ready", recovery_ready_time_ms(v));
+    steps_put_chain_and_slowest(o, v);
     put_vms(o, "vms", v, v->vms);
     put_vms(o, "displaced", v, v->displaced);
     put_text_or_null(o, "room_for", v->room_for);

@@ -37,6 +37,14 @@ struct recovered {
     int64_t decided_ms, started_ms, up_ms;
     uint64_t decided_index; /* the entry of decided_ms */
     int64_t guest_ms;       /* when the guest agent first responded */
+    bool boots;             /* it was not ready when QEMU ran … */
+    int64_t ready_ms;       /* … but then */
+    /* The VM of its start_after setting that it waited for longest, that VM's entry in the same recovery if
+     * it has one, and when the wait ended. */
+    char waited_for[NAME_SIZE];
+    const struct recovered *dependency;
+    int64_t released_ms;
+    bool wait_timed_out;
     enum recovered_state state;
     enum recovered_closed closed;
     bool never_restarts;       /* only an operator starts it, so the recovery does not wait for it */

@@ -71,6 +71,16 @@ static void print_failure_summary(FILE *f, struct json_object *recovery)
     }
 }
 
+/* Prints nothing if the VM or the recovery was ready at the time `up_key`. */
+static void print_readiness(FILE *f, struct json_object *o, const char *up_key)
+{
+    if (out_is_null(o, "ready")) {
+        fprintf(f, ", not ready");
+    } else if (strcmp(out_text(o, "ready"), out_text(o, up_key)) != 0) {
+        fprintf(f, ", ready after %s", out_lasted(out_text(o, "lost"), out_text(o, "ready")));
+    }
+}
+
 /* Prints, for example, ", 12 of 12 VMs up after 9.4 s". */
 static void print_count_of_vms_up(FILE *f, struct json_object *recovery)
 {
@@ -81,6 +91,7 @@ static void print_count_of_vms_up(FILE *f, struct json_object *recovery)
         fprintf(f, ", %u of %zu VM%s up", count_vms_up(vms), n, n == 1 ? "" : "s");
         if (!out_is_null(recovery, "ended") && count_vms_up(vms) > 0) {
             fprintf(f, " after %s", out_lasted(out_text(recovery, "lost"), out_text(recovery, "ended")));
+            print_readiness(f, recovery, "ended");
         }
     } else if (!out_is_null(recovery, "confirmed") && out_is_null(recovery, "room_for")) {
         fprintf(f, ", no VMs to restart");
@@ -91,15 +102,26 @@ static void print_count_of_vms_up(FILE *f, struct json_object *recovery)
     }
 }
 
-/* The steps of a VM's recovery in order, with the JSON keys of their start and end times. */
+enum part { DETECT, CONFIRM, PLACE, ORDER, TURN, START, GUEST, APPLICATION };
+
+/* The steps of a VM's recovery in order, with the JSON keys of their start and end times. The second key
+ * counts if the first is null. */
 static const struct {
-    const char *part, *from, *until, *text;
-} parts[] = {{"detect", "heard", "lost", "to detect the failure"},
-             {"confirm", "lost", "confirmed", "to confirm that the node was off"},
-             {"place", "confirmed", "decided", "to select a node"},
-             {"turn", "decided", "started", "in the start queue"},
-             {"start", "started", "up", "to start the VM"},
-             {"guest", "up", "guest", "for the guest to boot"}};
+    const char *part, *from[2], *until[2], *text;
+} parts[] = {[DETECT] = {"detect", {"heard"}, {"lost"}, "to detect the failure"},
+             [CONFIRM] = {"confirm", {"lost"}, {"confirmed"}, "to confirm that the node was off"},
+             [PLACE] = {"place", {"confirmed"}, {"decided"}, "to select a node"},
+             [ORDER] = {"order", {"decided"}, {"released"}, "waiting for another VM"},
+             [TURN] = {"turn", {"released", "decided"}, {"started"}, "in the start queue"},
+             [START] = {"start", {"started"}, {"up"}, "to start the VM"},
+             [GUEST] = {"guest", {"up"}, {"guest", "ready"}, "for the guest to boot"},
+             [APPLICATION] = {"application", {"guest"}, {"ready"}, "for the application check to pass"}};
+
+/* Returns NULL if the VM has neither time. */
+static const char *step_time(struct json_object *vm, const char *const keys[2])
+{
+    return !out_is_null(vm, keys[0]) || keys[1] == NULL ? get_text(vm, keys[0]) : get_text(vm, keys[1]);
+}
 
 static void print_slowest_step(FILE *f, struct json_object *slowest)
 {
@@ -116,10 +138,9 @@ static void print_slowest_step(FILE *f, struct json_object *slowest)
 /* Returns the duration of step i for this VM, or a negative number if it is unknown. */
 static int64_t step_duration_ms(struct json_object *vm, size_t step_index)
 {
-    return out_is_null(vm, parts[step_index].from) || out_is_null(vm, parts[step_index].until)
-               ? -1
-               : out_time_ms(out_text(vm, parts[step_index].until)) -
-                     out_time_ms(out_text(vm, parts[step_index].from));
+    const char *from = step_time(vm, parts[step_index].from), *until = step_time(vm, parts[step_index].until);
+
+    return from == NULL || until == NULL ? -1 : out_time_ms(until) - out_time_ms(from);
 }
 
 /* Prints, for example, ": 0.6 s to select a node, 3.4 s to start the VM (slowest step)". */
@@ -176,6 +197,7 @@ static void print_vm_outcome(FILE *f, struct json_object *recovered_vm, struct j
     } else if (!out_is_null(recovered_vm, "up")) {
         fprintf(f, "; up on %s after %s", out_text(recovered_vm, "to"),
                 out_lasted(out_text(recovered_vm, "lost"), out_text(recovered_vm, "up")));
+        print_readiness(f, recovered_vm, "up");
         print_step_durations(f, recovered_vm);
         if (!out_is_null(slowest_step, "hint") &&
             (out_is_null(slowest_step, "vm") ||
@@ -213,18 +235,31 @@ char *recoveries_format_latest_summary(struct json_object *document, const char 
     return text;
 }
 
-static const char *duration_between(struct json_object *vm, const char *start_time_key,
-                                    const char *end_time_key)
+/* Either time may be NULL. */
+static const char *duration_between(const char *from, const char *until)
 {
-    return out_is_null(vm, start_time_key) || out_is_null(vm, end_time_key)
-               ? "-"
-               : out_lasted(out_text(vm, start_time_key), out_text(vm, end_time_key));
+    return from == NULL || until == NULL ? "-" : out_lasted(from, until);
 }
 
-static bool any_guest_agent_responded(struct json_object *vms)
+static void add_step_cell(struct table *t, struct json_object *vm, enum part part)
+{
+    table_cell(t, "%s", duration_between(step_time(vm, parts[part].from), step_time(vm, parts[part].until)));
+}
+
+static bool has_waited(struct json_object *vm)
+{
+    return !out_is_null(vm, "released");
+}
+
+static bool has_booted_visibly(struct json_object *vm)
+{
+    return g_strcmp0(get_text(vm, "up"), get_text(vm, "ready")) != 0;
+}
+
+static bool any_vm(struct json_object *vms, bool (*matches)(struct json_object *vm))
 {
     for (size_t i = 0; i < out_length(vms); i++) {
-        if (!out_is_null(json_object_array_get_idx(vms, i), "guest")) {
+        if (matches(json_object_array_get_idx(vms, i))) {
             return true;
         }
     }
@@ -247,6 +282,8 @@ static void add_reason_cell(struct table *t, struct json_object *vm)
     if (out_is_null(vm, "why") || strcmp(vm_state_text(vm), "displaced") != 0) {
         append_remark(text, "displaced by ", vm, "displaced_by");
     }
+    append_remark(text, out_bool(vm, "wait_timed_out") ? "timed out waiting for " : "waited for ", vm,
+                  "waited_for");
     append_remark(text, "", vm, "why");
     if (!out_is_null(vm, "up")) {
         append_remark(text, "before that: ", vm, "error");
@@ -254,34 +291,86 @@ static void add_reason_cell(struct table *t, struct json_object *vm)
     table_cell(t, "%s", text->str);
 }
 
-static void print_recovered_vm_table(struct json_object *vms)
+static struct table *begin_vm_table(bool has_order, bool has_boots)
 {
-    static const char *const titles[] = {"VM",    "STATE", "NODE",       "PLACEMENT", "QUEUED",
-                                         "START", "TOTAL", "GUEST BOOT", "REASON"};
-    bool guests = any_guest_agent_responded(vms); /* whether any guest agent responded */
-    struct table *t = table_new(guests ? 9 : 8);
+    const struct {
+        const char *title;
+        bool is_shown;
+    } columns[] = {{"VM", true},         {"STATE", true},      {"NODE", true},
+                   {"PLACEMENT", true},  {"ORDER", has_order}, {"QUEUED", true},
+                   {"START", true},      {"TOTAL", true},      {"GUEST BOOT", has_boots},
+                   {"READY", has_boots}, {"REASON", true}};
+    unsigned count = 0;
+    struct table *t;
 
-    for (size_t i = 0; i < 9; i++) {
-        if (guests || i != 7) {
-            table_cell(t, "%s", titles[i]);
+    for (size_t i = 0; i < G_N_ELEMENTS(columns); i++) {
+        count += columns[i].is_shown;
+    }
+    t = table_new(count);
+    for (size_t i = 0; i < G_N_ELEMENTS(columns); i++) {
+        if (columns[i].is_shown) {
+            table_cell(t, "%s", columns[i].title);
         }
     }
+    return t;
+}
+
+static void print_recovered_vm_table(struct json_object *vms)
+{
+    const bool has_order = any_vm(vms, has_waited), has_boots = any_vm(vms, has_booted_visibly);
+    struct table *t = begin_vm_table(has_order, has_boots);
+
     for (size_t i = 0; i < out_length(vms); i++) {
         struct json_object *o = json_object_array_get_idx(vms, i);
 
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", vm_state_text(o));
         table_cell(t, "%s", out_text(o, "to"));
-        table_cell(t, "%s", duration_between(o, "confirmed", "decided"));
-        table_cell(t, "%s", duration_between(o, "decided", "started"));
-        table_cell(t, "%s", duration_between(o, "started", "up"));
-        table_cell(t, "%s", duration_between(o, "lost", "up"));
-        if (guests) {
-            table_cell(t, "%s", duration_between(o, "up", "guest"));
+        add_step_cell(t, o, PLACE);
+        if (has_order) {
+            add_step_cell(t, o, ORDER);
+        }
+        add_step_cell(t, o, TURN);
+        add_step_cell(t, o, START);
+        table_cell(t, "%s", duration_between(get_text(o, "lost"), get_text(o, "up")));
+        if (has_boots) {
+            table_cell(t, "%s",
+                       has_booted_visibly(o) ? duration_between(get_text(o, "up"), get_text(o, "ready"))
+                                             : "-");
+            table_cell(t, "%s", duration_between(get_text(o, "lost"), get_text(o, "ready")));
         }
         add_reason_cell(t, o);
     }
     table_print(t, 2);
+}
+
+static struct json_object *find_vm(struct json_object *vms, const char *name)
+{
+    for (size_t i = 0; i < out_length(vms); i++) {
+        if (strcmp(out_text(json_object_array_get_idx(vms, i), "vm"), name) == 0) {
+            return json_object_array_get_idx(vms, i);
+        }
+    }
+    return NULL;
+}
+
+/* Prints, for example, "  chain: db1 (ready after 48.0 s) -> web1 (not ready)". */
+static void print_chain(struct json_object *chain, struct json_object *vms)
+{
+    if (out_length(chain) < 2) {
+        return;
+    }
+    for (size_t i = 0; i < out_length(chain); i++) {
+        struct json_object *vm = find_vm(vms, text_at(chain, i));
+
+        printf("%s%s ", i == 0 ? "  chain: " : " -> ", out_text(vm, "vm"));
+        if (out_is_null(vm, "ready")) {
+            printf("(not ready)");
+        } else {
+            printf("(ready after %s)", out_lasted(out_text(vm, "lost"), out_text(vm, "ready")));
+        }
+    }
+    printf("\n");
 }
 
 void recoveries_print_gap_advice(struct json_object *event, int indent)
@@ -329,6 +418,7 @@ void recoveries_print(struct json_object *document)
             printf("  fencing attempts: %" PRId64 "; last failure: %s\n", out_int(v, "fences"),
                    out_text(v, "error"));
         }
+        print_chain(out_get(v, "chain"), vms);
         if (!out_is_null(out_get(v, "slowest"), "hint")) {
             printf("  to speed this up: %s\n", out_text(out_get(v, "slowest"), "hint"));
         }

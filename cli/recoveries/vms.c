@@ -1,6 +1,7 @@
-/* vms.c - follows each VM from the row that shows it down until it runs. */
+/* vms.c - follows each VM from the row that shows it down until it is ready. */
 #include "recoveries/impl.h"
 
+#include "core/options.h"
 #include "output/output.h"
 
 #include <stdio.h>
@@ -195,13 +196,38 @@ static void record_start_begin(struct recoveries *r, const struct row *e, struct
     }
 }
 
-static void record_start_job(const struct row *e, struct known_vm *vm)
+/* Finds the dependency that held the start back longest. */
+static void record_wait_for_dependencies(struct recoveries *r, const struct row *e, struct recovered *p)
+{
+    const bool timed_out = row_has_field(e, "wait_timed_out");
+    const char *at = row_field(e, "start_after", "");
+    char name[NAME_SIZE];
+
+    while (list_next(&at, name)) {
+        const struct known_vm *first = recoveries_known_vm(r, name);
+        const bool is_late = timed_out && (first->boots || vms_pending(first) != NULL);
+        const int64_t ms = is_late ? e->ms : first->settled_ms;
+
+        if (ms > MAX(p->decided_ms, p->released_ms)) {
+            (void)g_strlcpy(p->waited_for, name, sizeof p->waited_for);
+            p->dependency = first->last != NULL && first->last->recovery == p->recovery ? first->last : NULL;
+            p->released_ms = ms;
+        }
+    }
+    /* A dependency that was not ready before the failure has no rows. */
+    p->released_ms = timed_out ? e->ms : p->released_ms;
+    p->wait_timed_out = timed_out;
+}
+
+static void record_start_job(struct recoveries *r, const struct row *e, struct known_vm *vm)
 {
     (void)g_strlcpy(vm->starts_on, e->node, sizeof vm->starts_on);
     EACH_PENDING(vm)
     {
         record_decision(e, p);
-        p->starts++;
+        if (p->starts++ == 0) {
+            record_wait_for_dependencies(r, e, p);
+        }
         p->started_ms = p->started_ms ? p->started_ms : e->ms;
         (void)g_strlcpy(p->to, e->node, sizeof p->to);
         if (!row_has_field(e, "same_reason")) { /* otherwise keep the reason why the node was chosen */
@@ -213,7 +239,7 @@ static void record_start_job(const struct row *e, struct known_vm *vm)
 /* The row names no node if it is the end of the start operation. */
 static void record_running(const struct row *e, struct known_vm *vm)
 {
-    vm->up_ms = e->ms;
+    vm->up_ms = vm->settled_ms = e->ms;
     vm->ended_ms = 0;
     vm->starts_on[0] = '\0';
     EACH_PENDING(vm)
@@ -233,6 +259,7 @@ static void record_job_result(const struct row *e, struct known_vm *vm)
         record_running(e, vm);
         return;
     }
+    vm->settled_ms = row_has_field(e, "failed") ? e->ms : vm->settled_ms;
     EACH_PENDING(vm)
     {
         if (row_has_field(e, "failed")) {
@@ -250,6 +277,29 @@ static void record_guest_agent_response(const struct row *e, const struct known_
         if (p->state == RECOVERED_UP && p->guest_ms == 0 && e->ms - p->up_ms < LATE_MS) {
             p->guest_ms = e->ms;
         }
+    }
+}
+
+/* Sets `p` to each entry that the VM's current run has brought up. */
+#define EACH_OF_THIS_RUN(vm)                                                                                 \
+    for (struct recovered *p = (vm)->last; p != NULL && p->up_ms == (vm)->up_ms; p = p->earlier)
+
+static void record_boot(const struct row *e, struct known_vm *vm)
+{
+    vm->boots = row_has_field(e, "boots");
+    EACH_OF_THIS_RUN(vm)
+    {
+        p->boots = vm->boots;
+    }
+}
+
+static void record_ready(const struct row *e, struct known_vm *vm)
+{
+    vm->boots = false;
+    vm->settled_ms = e->ms;
+    EACH_OF_THIS_RUN(vm)
+    {
+        p->ready_ms = p->boots && p->ready_ms == 0 ? e->ms : p->ready_ms;
     }
 }
 
@@ -277,6 +327,9 @@ static void record_change(struct recoveries *r, const struct row *e, struct know
         record_down(r, e, vm);
     } else if (strcmp(change, "running") == 0) {
         record_running(e, vm);
+        record_boot(e, vm);
+    } else if (strcmp(change, "ready") == 0) {
+        record_ready(e, vm);
     } else if (strcmp(change, "stopped") == 0) {
         vms_close(vm, CLOSED_STOPPED);
     } else if (strcmp(change, "removed") == 0) {
@@ -308,7 +361,7 @@ void vms_record_row(struct recoveries *r, const struct row *e)
     } else if (strcmp(e->kind, "op-begin") == 0 && row_has_action(e, "start")) {
         record_start_begin(r, e, vm);
     } else if (strcmp(e->kind, "job") == 0 && row_has_action(e, "start")) {
-        record_start_job(e, vm);
+        record_start_job(r, e, vm);
     } else if (strcmp(e->kind, "job-result") == 0) {
         record_job_result(e, vm);
     } else if (strcmp(e->kind, "vm-guest") == 0 && row_has_field(e, "answers")) {

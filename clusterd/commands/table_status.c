@@ -41,8 +41,8 @@ const struct command explain_commands[] = {
              {.option = "zone", .value = "ZONE", .type = ARG_NAME, .level = ACCESS_VIEW,
               .help = "with --if-lost: the zone loses power, with its fence devices and volumes"},
              {.option = "if-lost", .level = ACCESS_VIEW,
-              .help = "instead, show where each VM would restart if the nodes failed together, how long it "
-                      "would be down, and which VMs would make room"}}},
+              .help = "instead, show where each VM would restart if the nodes failed together, when it "
+                      "and each tag would be ready, and which VMs would make room"}}},
     {.name = NULL},
 };
 
@@ -53,10 +53,10 @@ const struct command events_commands[] = {
                 "each event is one JSON object per line.\n\n"
                 "--recoveries shows at least the latest 10 recoveries, including those after a VM crash or a "
                 "loss of quorum. Each node shows only what happened while it was up. PLACEMENT is the time "
-                "from fencing until a node was chosen, including any wait for capacity. QUEUED is the wait "
-                "for other VMs to start (starts_per_node), and START is the time to start QEMU. TOTAL runs "
-                "from the loss of the node until QEMU was running, and GUEST BOOT from then until the guest "
-                "agent answered.",
+                "from fencing until a node was chosen, including any wait for capacity. ORDER is the wait "
+                "for the VMs in start_after, QUEUED is the wait for other starts (starts_per_node, "
+                "starts_per_volume), and START is the time to start QEMU. TOTAL runs from the loss of the node "
+                "until QEMU was running, GUEST BOOT from then until the VM was ready, and READY is their sum.",
      .arg = {{.option = "recoveries", .key = "recoveries", .level = ACCESS_VIEW,
               .help = "show recoveries instead: when each lost node was confirmed off, and how its VMs were "
                       "restarted"},

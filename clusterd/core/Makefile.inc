@@ -52,6 +52,7 @@ libcore_a_SOURCES = \
 	clusterd/core/explain/explain_vm.c \
 	clusterd/core/explain/failover.c clusterd/core/explain/failover.h \
 	clusterd/core/explain/forecast.c clusterd/core/explain/forecast.h \
+	clusterd/core/explain/forecast_times.c clusterd/core/explain/forecast_times.h \
 	clusterd/core/explain/incident.c clusterd/core/explain/incident.h \
 	clusterd/core/explain/incident_facts.c \
 	clusterd/core/explain/outlook.c clusterd/core/explain/outlook.h \

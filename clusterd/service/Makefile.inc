@@ -58,6 +58,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_alert.c \
 	clusterd/service/view_fence.c clusterd/service/view_fence.h \
 	clusterd/service/view_forecast.c clusterd/service/view_forecast.h \
+	clusterd/service/view_tag_forecast.c clusterd/service/view_tag_forecast.h \
 	clusterd/service/view_load.c clusterd/service/view_load.h \
 	clusterd/service/vlan_guests.c clusterd/service/vlan_guests.h \
 	clusterd/service/view_network.c clusterd/service/view_network.h \

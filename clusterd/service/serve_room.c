@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "service/view_forecast.h"
+#include "service/view_tag_forecast.h"
 #include "service/view_impl.h"
 
 static struct json_object *step_to_json(const struct view *v, const struct room_step *step)
@@ -132,15 +133,20 @@ struct failovers {
     const struct view *v;
     node_set nodes;
     struct json_object *vms, *steps;
+    GHashTable *tags;
     bool needs_approval;
 };
 
 static void append_failover(void *ctx, const struct vm_forecast *f)
 {
     struct failovers *all = ctx;
+    const bool is_lost = (all->nodes & NODE_BIT(f->from)) != 0;
 
-    if ((all->nodes & NODE_BIT(f->from)) != 0) {
+    if (is_lost) {
         append_json(all->vms, view_vm_forecast(all->v, f));
+    }
+    if (is_lost || (f->outcome != VM_KEEPS_RUNNING && f->outcome != VM_OUTCOME_UNKNOWN)) {
+        tag_forecasts_add(all->tags, all->v, f);
     }
 }
 
@@ -171,8 +177,9 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
     const struct forecast_basis basis = view_forecast_basis(v);
     const struct failure failure = {arg_text(c, "zone") != NULL ? FAILURE_POWER_LOSS : FAILURE_CRASH,
                                     NODE_BIT(arg_node(c, "node")->id) | arg_nodes(c, "nodes")};
-    struct failovers all = {v, failure.nodes, json_object_new_array(), json_object_new_array(), false};
-    const struct forecast_listener listener = {append_failover, append_step, &all};
+    g_autoptr(GHashTable) tags = tag_forecasts_new();
+    struct failovers all = {v, failure.nodes, json_object_new_array(), json_object_new_array(), tags, false};
+    const struct forecast_listener listener = {.vm = append_failover, .step = append_step, .ctx = &all};
     struct failure_forecast f;
 
     if (forecast_failure(&basis, failure, &listener, &f) != 0) {
@@ -181,6 +188,7 @@ static int handle_explain_node_loss(struct call *c, struct json_object **result)
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
     *result = answer_wrap("failovers", all.vms);
+    view_put(*result, "tags", tag_forecasts_to_json(tags, v));
     view_put(*result, "room_steps", all.steps);
     view_put_bool(*result, "needs_approval", all.needs_approval);
     view_put_int(*result, "detection_ms", f.detection_ms);

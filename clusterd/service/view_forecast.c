@@ -141,6 +141,21 @@ static void describe_forecast(const struct view *v, const struct vm_forecast *f,
     }
 }
 
+static void put_times(struct json_object *o, const struct restart_times *t, bool restarts)
+{
+    static const char *const boots[] = {[BOOT_NOT_OBSERVABLE] = "not-observable",
+                                        [BOOT_NOT_MEASURED] = "not-measured",
+                                        [BOOT_MEASURED] = "measured",
+                                        [BOOT_MEASURED_AFTER_CRASH] = "measured-after-crash"};
+
+    view_put(o, "down_ms", restarts ? json_object_new_int64(t->down_ms) : NULL);
+    view_put(o, "ready_ms", restarts ? json_object_new_int64(t->ready_ms) : NULL);
+    view_put_text(o, "boot", restarts ? boots[t->boot] : NULL);
+    view_put_text(o, "unmeasured", t->unmeasured);
+    view_put_text(o, "waits_for", t->waits_for);
+    view_put_bool(o, "wait_times_out", t->wait_times_out);
+}
+
 struct json_object *view_vm_forecast(const struct view *v, const struct vm_forecast *f)
 {
     const bool restarts = f->outcome == VM_RESTARTS;
@@ -154,7 +169,7 @@ struct json_object *view_vm_forecast(const struct view *v, const struct vm_forec
     view_put_text(o, "cause", causes[f->cause].key);
     view_put(o, "to", view_node_name(v, restarts ? f->candidate : 0));
     view_put(o, "candidate", view_node_name(v, f->candidate));
-    view_put(o, "down_ms", restarts ? json_object_new_int64(f->down_ms) : NULL);
+    put_times(o, &f->times, restarts);
     view_put_bool(o, "measured", f->measured);
     view_put_text(o, "why", why);
     return o;

@@ -100,7 +100,7 @@ struct json_object *view_network_outage(const struct view *v, const struct wirin
 #define TIMED_STOP_HINT                                                                                      \
     "raise no_quorum_timeout_ms to twice the outage, use a witness on another network, or " SECOND_LINK_HINT
 /* view_incident.c */
-struct json_object *view_incident_forecasts(const struct view *v, const struct wiring *wiring);
+void view_put_incident_forecasts(struct json_object *o, const struct view *v, const struct wiring *wiring);
 const char *view_effect_key(enum incident_effect effect);
 struct unit_text view_whole_seconds(uint32_t ms);
 struct json_object *view_wiring(const struct view *v, const struct wiring *wiring);

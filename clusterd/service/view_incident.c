@@ -5,7 +5,11 @@
 #include <sys/param.h>
 
 #include "common/units.h"
+#include "core/explain/failover.h"
 #include "service/view_forecast.h"
+#include "service/view_tag_forecast.h"
+
+#define WAIT_SHOWN_MS 5000 /* a shorter wait for a start is within the error of the other times */
 
 static const struct {
     const char *key, *title;
@@ -67,6 +71,7 @@ static const struct {
 /* An outcome, and the nodes that share it. Its times are the longest among them. */
 struct row {
     struct incident_outcome outcome;
+    uint32_t wait_ms;
     node_set nodes;
 };
 
@@ -84,8 +89,11 @@ static enum lifeline_fate fate_of_route(enum route_sharing sharing)
 
 /* The facts of each node, with the results of its VMs. */
 struct node_facts {
+    const struct view *v;
     struct incident_facts of_node[NODES_MAX + 1];
     uint64_t start_sum_ms[NODES_MAX + 1];
+    uint32_t wait_ms[NODES_MAX + 1]; /* of the VM that waits longest for its start */
+    GHashTable *tags;
 };
 
 static void count_vm(void *ctx, const struct vm_forecast *f)
@@ -97,9 +105,26 @@ static void count_vm(void *ctx, const struct vm_forecast *f)
     node->vms_down += f->candidate == 0;
     all->start_sum_ms[f->from] += f->start_ms;
     node->start_ms = (uint32_t)MAX(all->start_sum_ms[f->from] / (node->vms_restarting + node->vms_down), 1);
+    all->wait_ms[f->from] = MAX(all->wait_ms[f->from], f->times.wait_ms);
+    tag_forecasts_add(all->tags, all->v, f);
 }
 
-static void add_outcome(struct rows *rows, const struct incident_outcome *o, uint32_t node)
+/* forecast_each_crash() leaves them out, but their tags would not be back. */
+static void add_unprotected_vms_to_tags(const struct node_facts *all)
+{
+    const struct state *s = all->v->s;
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm_forecast f = {
+            .vm = s->vm[i], .outcome = VM_STAYS_DOWN, .from = failover_node_of(s, s->vm[i])};
+
+        if (f.from != 0 && f.vm->wanted == WANT_RUNNING && !vm_comes_back(f.vm)) {
+            tag_forecasts_add(all->tags, all->v, &f);
+        }
+    }
+}
+
+static void add_outcome(struct rows *rows, const struct incident_outcome *o, uint32_t node, uint32_t wait_ms)
 {
     for (struct row *r = rows->row; r < rows->row + rows->n; r++) {
         struct incident_outcome *known = &r->outcome;
@@ -109,11 +134,12 @@ static void add_outcome(struct rows *rows, const struct incident_outcome *o, uin
             known->start_ms = o->after_ms > known->after_ms ? o->start_ms : known->start_ms;
             known->after_ms = o->after_ms > known->after_ms ? o->after_ms : known->after_ms;
             known->reset_ms = o->reset_ms > known->reset_ms ? o->reset_ms : known->reset_ms;
+            r->wait_ms = MAX(r->wait_ms, wait_ms);
             r->nodes |= NODE_BIT(node);
             return;
         }
     }
-    rows->row[rows->n++] = (struct row){*o, NODE_BIT(node)};
+    rows->row[rows->n++] = (struct row){*o, wait_ms, NODE_BIT(node)};
 }
 
 /* ---- the words ---- */
@@ -128,7 +154,7 @@ const char *view_effect_key(enum incident_effect effect)
     return effects[effect].key;
 }
 
-static void put_description(struct json_object *o, const struct incident_outcome *outcome)
+static void put_description(struct json_object *o, const struct incident_outcome *outcome, uint32_t wait_ms)
 {
     char text[TEXT_SIZE], exception[TEXT_SIZE / 2] = "";
 
@@ -139,6 +165,11 @@ static void put_description(struct json_object *o, const struct incident_outcome
     } else if (outcome->vms_down != 0) {
         text_format(exception, sizeof exception, "; but no other node can start %u of its VMs",
                     outcome->vms_down);
+    }
+    if (wait_ms >= WAIT_SHOWN_MS) {
+        text_append(exception, sizeof exception,
+                    "; the start order and the start limits delay the last VM by another %s",
+                    view_whole_seconds(wait_ms).text);
     }
     text_format(text, sizeof text, "%s%s%s%s", effects[outcome->effect].text,
                 outcome->after_ms != 0 ? view_whole_seconds(outcome->after_ms).text : "",
@@ -203,51 +234,62 @@ static struct json_object *row_to_json(const struct view *v, enum incident incid
     view_put(o, "after_ms", outcome->after_ms != 0 ? json_object_new_int64(outcome->after_ms) : NULL);
     view_put(o, "start_ms", outcome->start_ms != 0 ? json_object_new_int64(outcome->start_ms) : NULL);
     view_put(o, "reset_ms", outcome->reset_ms != 0 ? json_object_new_int64(outcome->reset_ms) : NULL);
-    put_description(o, outcome);
+    view_put(o, "wait_ms", outcome->start_ms != 0 ? json_object_new_int64(r->wait_ms) : NULL);
+    put_description(o, outcome, outcome->start_ms != 0 ? r->wait_ms : 0);
     view_put_text(o, "hint", remedy(incident, outcome));
     return o;
 }
 
-static void append_forecast(struct json_object *list, const struct view *v,
-                            const struct incident_facts *of_node, enum incident incident)
+static void append_forecast(struct json_object *list, const struct node_facts *all, enum incident incident)
 {
     struct rows rows = {.n = 0};
 
-    for (node_set left = view_nodes_online(v->s); left != 0; left &= left - 1) {
+    for (node_set left = view_nodes_online(all->v->s); left != 0; left &= left - 1) {
+        const uint32_t node = node_set_first(left);
         struct incident_outcome outcomes[INCIDENT_OUTCOMES_MAX];
-        unsigned n = incident_forecast(&of_node[node_set_first(left)], incident, outcomes);
+        unsigned n = incident_forecast(&all->of_node[node], incident, outcomes);
 
         for (unsigned i = 0; i < n; i++) {
-            add_outcome(&rows, &outcomes[i], node_set_first(left));
+            add_outcome(&rows, &outcomes[i], node, all->wait_ms[node]);
         }
     }
     for (unsigned i = 0; i < rows.n; i++) {
-        append_json(list, row_to_json(v, incident, &rows.row[i]));
+        append_json(list, row_to_json(all->v, incident, &rows.row[i]));
     }
 }
 
-struct json_object *view_incident_forecasts(const struct view *v, const struct wiring *wiring)
+/* Returns false if there is no forecast. */
+static bool read_node_facts(struct node_facts *all, const struct wiring *wiring)
 {
-    struct json_object *list = json_object_new_array();
+    const struct view *v = all->v;
+    const struct forecast_listener listener = {.vm = count_vm, .ctx = all, .needs_times = true};
     struct forecast_basis b = view_forecast_basis(v);
-    struct node_facts all = {0};
 
     if (b.cluster.present == 0 || !v->quorate || __builtin_popcountll(v->world.members) < 2) {
-        return list;
+        return false;
     }
     b.cluster.has_spare_cable = wiring->bonded;
     b.cluster.fate[LIFELINE_PEERS] = fate_of_route(wiring->links);
     b.cluster.fate[LIFELINE_WITNESS] = fate_of_route(wiring->witness);
     for (node_set left = view_nodes_online(v->s); left != 0; left &= left - 1) {
-        all.of_node[node_set_first(left)] = forecast_node_facts(&b, node_set_first(left));
+        all->of_node[node_set_first(left)] = forecast_node_facts(&b, node_set_first(left));
     }
-    if (forecast_each_crash(&b, &(struct forecast_listener){.vm = count_vm, .ctx = &all}) != 0) {
-        return list;
+    add_unprotected_vms_to_tags(all);
+    return forecast_each_crash(&b, &listener) == 0;
+}
+
+void view_put_incident_forecasts(struct json_object *o, const struct view *v, const struct wiring *wiring)
+{
+    g_autoptr(GHashTable) tags = tag_forecasts_new();
+    struct node_facts all = {.v = v, .tags = tags};
+    const bool has_forecast = read_node_facts(&all, wiring);
+    struct json_object *list = json_object_new_array();
+
+    for (enum incident incident = 0; has_forecast && incident < INCIDENTS; incident++) {
+        append_forecast(list, &all, incident);
     }
-    for (enum incident incident = 0; incident < INCIDENTS; incident++) {
-        append_forecast(list, v, all.of_node, incident);
-    }
-    return list;
+    view_put(o, "forecasts", list);
+    view_put(o, "tag_forecasts", has_forecast ? tag_forecasts_to_json(tags, v) : json_object_new_array());
 }
 
 struct json_object *view_wiring(const struct view *v, const struct wiring *wiring)

@@ -328,7 +328,7 @@ struct json_object *view_quorum(const struct view *v)
     view_put(o, "network_outage", v->quorate ? view_network_outage(v, &wiring) : json_object_new_array());
     view_put(o, "wiring", view_wiring(v, &wiring));
     if (j != NULL) {
-        view_put(o, "forecasts", view_incident_forecasts(v, &wiring));
+        view_put_incident_forecasts(o, v, &wiring);
         view_put(o, "zone_forecasts", view_zone_forecasts(v));
         put_failure_tolerance(o, v, j);
     }

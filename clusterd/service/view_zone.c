@@ -31,8 +31,8 @@ static void count_vm(void *ctx, const struct vm_forecast *f)
     t->own += is_own;
     t->kept += is_own && (f->outcome == VM_KEEPS_RUNNING || f->outcome == VM_HANGS);
     if (f->outcome == VM_RESTARTS) {
-        t->first_ms = t->restarting++ == 0 ? f->down_ms : MIN(t->first_ms, f->down_ms);
-        t->last_ms = MAX(t->last_ms, f->down_ms);
+        t->first_ms = t->restarting++ == 0 ? f->times.down_ms : MIN(t->first_ms, f->times.down_ms);
+        t->last_ms = MAX(t->last_ms, f->times.down_ms);
     } else if (f->outcome == VM_HANGS) {
         append_text(t->hanging, f->vm->name);
     } else if (f->outcome != VM_KEEPS_RUNNING) {

@@ -420,6 +420,7 @@ void shell_guest_failed(struct shell *sh, const char *line)
 {
     if (shell_begin_entry_point(sh)) {
         guest_failures_add_line(&sh->guest_failures, line);
+        app_checks_handle_reboot_line(&sh->app_checks, line);
         shell_run_pending_work(sh);
     }
 }

@@ -208,6 +208,19 @@ static void say_offers(const struct agent *a, GString *out)
     }
 }
 
+/* The node ignores the results that it has not asked for. */
+static void say_checks(const struct agent *a, GString *out)
+{
+    GHashTableIter it;
+    gpointer uuid;
+
+    (void)a;
+    g_hash_table_iter_init(&it, guests);
+    while (script.checks_pass && g_hash_table_iter_next(&it, &uuid, NULL)) {
+        g_string_append_printf(out, "check %s passed connected\n", (const char *)uuid);
+    }
+}
+
 static void change_disks(const struct agent *a, GString *out)
 {
     struct guest *g = guest_of(a->uuid);
@@ -401,6 +414,7 @@ static const struct action {
 } actions[] = {
     {"certificates", say_no_trouble, true},
     {"check-paths", say_paths, true},
+    {"checks", say_checks, true},
     {"details", say_details, true},
     {"guest-luns", say_guest_luns, true},
     {"images", say_no_trouble, true},

@@ -7,6 +7,7 @@
  *   broken ACTION REASON…   every agent with that action fails so from now on
  *   stays VM    its migrations fail from now on; "stays -": no more
  *   unclear REASON…   inventories list each VM's state as unknown from now on
+ *   checks pass|fail  the result of all application checks from now on
  *   slow MS     agents take that long (50)                 garbage   the next agent prints garbage
  *   start N     host N comes, or boots again               off N     host N has no power any more
  *   alone N     host N starts with an empty journal, and with only itself in its node list
@@ -182,6 +183,8 @@ static void order_with_argument(const char *word, char *rest)
         (void)snprintf(script.packages, sizeof script.packages, "%s", rest);
     } else if (strcmp(word, "unclear") == 0) {
         escape_spaces(script.unclear, sizeof script.unclear, rest);
+    } else if (strcmp(word, "checks") == 0) {
+        script.checks_pass = strcmp(rest, "pass") == 0;
     } else if (strcmp(word, "stays") == 0) {
         (void)snprintf(script.stays, sizeof script.stays, "%s", rest);
     } else if (node_of(rest) != 0) {

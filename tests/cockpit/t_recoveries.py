@@ -24,6 +24,33 @@ def test_a_recovery_follows_waiting_and_displaced_vms(page):
     page.see("make room for VM 'big': shut down 'fill1', start 'big' on node 'node1'")
 
 
+CHAIN = """
+clusterctl volume add vol1 --source /srv/vol1
+clusterctl fence add pdu --agent fence_test --nodes node1,node2,node3 host.node{1=node1,2=node2,3=node3}
+for vm in db app; do mkdomain $vm | clusterctl vm add -; clusterctl vm set $vm tags=shop check=tcp:80; done
+clusterctl vm set app start_after=db
+clusterctl vm start db app --node node3
+"""
+
+
+def test_a_tag_is_followed_from_its_forecast_until_it_is_ready(page):
+    cluster = page.new_cluster(CHAIN)
+    page.open("/node/node3")
+    page.see("the boot of VM 'db' has not been measured")
+    page.see("waits for db", "table")
+    cluster.order("checks pass")
+    page.see("when VM 'app' is ready")
+    page.go("/")
+    page.see("the worst crash for tag shop")
+    page.go("/recoveries")
+    cluster.order("checks fail", "off node3")
+    page.see("1 of 2 VMs up")
+    cluster.order("checks pass")
+    page.see(", ready after")
+    page.see("Start order: db → app")
+    page.see("app: wait for another VM (db)", "svg")
+
+
 def test_a_gap_in_the_events_is_named(page):
     cluster = page.new_cluster("clusterctl volume add vol1 --source /srv/vol1; mkdomain db1 | clusterctl vm add -",
                                "old")

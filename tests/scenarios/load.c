@@ -138,7 +138,13 @@ static void print_failover(void *ctx, const struct vm_failover *f)
 {
     (void)ctx;
     printf("    %s: to node %u after %u ms: %s\n", f->vm->name, f->to,
-           f->to != 0 ? FIRST_START_MS + f->down_ms : 0, f->why);
+           f->to != 0 ? FIRST_START_MS + f->times.down_ms : 0, f->why);
+    if (f->times.boot != BOOT_NOT_OBSERVABLE || f->times.waits_for != NULL) {
+        printf("      ready after %u ms; waits for %s%s; not measured: %s\n",
+               FIRST_START_MS + f->times.ready_ms, f->times.waits_for != NULL ? f->times.waits_for : "-",
+               f->times.wait_times_out ? " until the timeout" : "",
+               f->times.unmeasured != NULL ? f->times.unmeasured : "-");
+    }
 }
 
 static void print_room_step(void *ctx, const struct room_step *step, bool needs_approval)

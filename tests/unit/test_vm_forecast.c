@@ -95,7 +95,7 @@ static struct failure_forecast forecast(const struct forecast_basis *b, struct f
                      0);
     for (unsigned i = 0; i < s->vms; i++) {
         EXPECT(r->reports[i] == 1, s->vm[i]);
-        EXPECT((r->of_vm[i].down_ms != 0) == (r->of_vm[i].outcome == VM_RESTARTS), s->vm[i]);
+        EXPECT((r->of_vm[i].times.down_ms != 0) == (r->of_vm[i].outcome == VM_RESTARTS), s->vm[i]);
     }
     return f;
 }

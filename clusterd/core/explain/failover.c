@@ -3,39 +3,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "core/explain/outlook.h"
 #include "core/placement/impl.h"
 
 #define ROUNDS_MAX 18 /* a displaced VM can displace others in the next round */
-
-/* Simulates how long VMs wait to start after a failover. A node starts starts_per_node VMs at a time, and
- * a volume allows a limited number of starts in each BOOT_MS interval. */
-struct queues {
-    uint64_t work_ms[NODES_MAX + 1];
-    unsigned starts[NODES_MAX + 1];
-    unsigned *on_volume; /* owned; starts so far on each volume, indexed like s->volume */
-};
-
-static uint64_t queue_start_and_estimate_delay_ms(const struct state *s, struct queues *q,
-                                                  const struct vm *vm, uint32_t node,
-                                                  uint32_t start_duration_ms)
-{
-    uint32_t slots = s->opt.starts_per_node;
-    uint64_t ms =
-        q->starts[node] < slots ? 0 : q->work_ms[node] / q->starts[node] * (q->starts[node] / slots);
-
-    q->work_ms[node] += start_duration_ms;
-    q->starts[node]++;
-    for (unsigned i = 0; i < s->volumes; i++) {
-        uint32_t most = order_volume_start_limit(s, s->volume[i]);
-        uint64_t turn_ms = most != 0 && vm_uses_volume(vm, s->volume[i])
-                               ? (uint64_t)(q->on_volume[i]++ / most) * BOOT_MS
-                               : 0;
-
-        ms = turn_ms > ms ? turn_ms : ms;
-    }
-    return ms;
-}
 
 struct vm_fate {
     struct vm_failover failover; /* `from` is 0 unless the VM's node is lost */
@@ -51,11 +21,10 @@ struct simulation {
     struct state *s;
     struct world w;
     const struct failover_listener *listener;
-    struct vm_fate *fate; /* owned; indexed like s->vm */
-    struct vm **movable;  /* owned */
-    unsigned *started;    /* owned; the lost VMs that restart, in order */
-    unsigned starts;
-    struct queues queues;
+    struct vm_fate *fate;    /* owned; indexed like s->vm */
+    struct vm **movable;     /* owned */
+    struct restart *restart; /* owned; the lost VMs that restart, in order */
+    unsigned restarts;
     uint64_t round_ms; /* when the current round begins */
     bool approved;     /* an operator has stepped in */
 };
@@ -129,12 +98,13 @@ static void lose_nodes(struct simulation *sim, node_set nodes)
 static void record_restart(struct simulation *sim, struct vm_fate *fate, uint32_t node, uint32_t delay_ms)
 {
     struct vm_failover *f = &fate->failover;
-    uint32_t start_ms = outlook_estimate_start_ms(&sim->s->node[f->from], f->vm);
-    uint64_t queue_ms = queue_start_and_estimate_delay_ms(sim->s, &sim->queues, f->vm, node, start_ms);
 
     f->to = node;
-    f->down_ms = (uint32_t)MIN(sim->round_ms + MAX(queue_ms, delay_ms) + start_ms, UINT32_MAX);
-    sim->started[sim->starts++] = (unsigned)(fate - sim->fate);
+    sim->restart[sim->restarts++] =
+        (struct restart){.vm = f->vm,
+                         .from = f->from,
+                         .to = node,
+                         .earliest_ms = sim->listener->first_start_ms[f->from] + sim->round_ms + delay_ms};
 }
 
 /* Returns where a VM of a lost node starts automatically in this round, or 0. */
@@ -295,13 +265,16 @@ int failover_predict(struct state *scratch, const struct world *w, node_set node
 
     sim.fate = calloc(scratch->vms + 1, sizeof *sim.fate);
     sim.movable = calloc(scratch->vms + 1, sizeof(struct vm *));
-    sim.started = calloc(scratch->vms + 1, sizeof *sim.started);
-    sim.queues.on_volume = calloc(scratch->volumes + 1, sizeof *sim.queues.on_volume);
-    if (sim.fate != NULL && sim.movable != NULL && sim.started != NULL && sim.queues.on_volume != NULL) {
+    sim.restart = calloc(scratch->vms + 1, sizeof *sim.restart);
+    if (sim.fate != NULL && sim.movable != NULL && sim.restart != NULL) {
         rc = simulate(&sim, nodes);
     }
-    for (unsigned i = 0; i < sim.starts && rc == 0; i++) {
-        listener->vm(listener->ctx, &sim.fate[sim.started[i]].failover);
+    rc = rc != 0 ? rc : forecast_time_restarts(scratch, nodes, sim.restart, sim.restarts);
+    for (unsigned i = 0; i < sim.restarts && rc == 0; i++) {
+        struct vm_failover *f = &fate_of(&sim, sim.restart[i].vm)->failover;
+
+        f->times = sim.restart[i].times;
+        listener->vm(listener->ctx, f);
     }
     for (int priority = PRIO_HIGH; priority >= PRIO_NONE && rc == 0; priority--) {
         for (unsigned i = 0; i < scratch->vms; i++) {
@@ -314,7 +287,6 @@ int failover_predict(struct state *scratch, const struct world *w, node_set node
     }
     free(sim.fate);
     free(sim.movable);
-    free(sim.started);
-    free(sim.queues.on_volume);
+    free(sim.restart);
     return rc;
 }

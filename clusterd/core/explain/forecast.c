@@ -126,6 +126,11 @@ static bool restarts(const struct incident_outcome *o)
     return o->start_ms != 0;
 }
 
+static uint32_t first_start_ms(const struct incident_outcome *o)
+{
+    return restarts(o) ? o->after_ms - o->start_ms : 0;
+}
+
 static void add_failed_node(struct failure_forecast *out, const struct group_outcome *o, bool is_first)
 {
     if (is_first || (restarts(&out->own) && (!restarts(&o->own) || o->own.after_ms > out->own.after_ms))) {
@@ -199,15 +204,15 @@ static void judge_running_vm(const struct forecaster *c, struct vm_forecast *f)
     }
 }
 
-/* Sets the outcome of a VM whose placement is known. Its down_ms counts from the first possible start. */
+/* Sets the outcome of a VM whose placement is known. */
 static void report_vm(const struct forecaster *c, struct vm_forecast f)
 {
     const struct incident_outcome *node = &c->of_node[f.from];
-    const uint64_t down_ms = (uint64_t)f.down_ms + node->after_ms - node->start_ms;
+    const struct restart_times times = f.times;
 
     f.outcome = VM_STAYS_DOWN;
     f.cause = cause_of(node);
-    f.down_ms = 0;
+    f.times = (struct restart_times){0};
     if (!c->b->quorate) {
         f.outcome = VM_OUTCOME_UNKNOWN;
         f.cause = DOWN_NO_QUORUM;
@@ -222,7 +227,7 @@ static void report_vm(const struct forecaster *c, struct vm_forecast f)
         f.cause = vm_comes_back(f.vm) ? DOWN_NO_NODE : DOWN_UNPROTECTED;
     } else {
         f.outcome = VM_RESTARTS;
-        f.down_ms = (uint32_t)MIN(down_ms, UINT32_MAX);
+        f.times = times;
     }
     f.start_ms = outlook_estimate_start_ms(&c->b->s->node[f.from], f.vm);
     f.measured = f.vm->pace.start_ms != 0;
@@ -286,7 +291,7 @@ static void report_failover(void *ctx, const struct vm_failover *f)
                                       .from = f->from,
                                       .candidate = f->to,
                                       .why = f->why,
-                                      .down_ms = f->down_ms});
+                                      .times = f->times});
 }
 
 static void report_step(void *ctx, const struct room_step *step, bool needs_approval)
@@ -309,12 +314,15 @@ static int play_recovery(struct forecaster *c, node_set placed)
 {
     struct world w;
     struct state *scratch = prepare_scratch(c->b, c->failure, &w);
-    const struct failover_listener listener = {
+    struct failover_listener listener = {
         .vm = report_failover, .step = report_step, .ctx = c, .unattended = c->listener->step == NULL};
     int rc;
 
     if (scratch == NULL) {
         return RC_NO_MEMORY;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        listener.first_start_ms[id] = first_start_ms(&c->of_node[id]);
     }
     w.present &= placed | ~c->failure.nodes;
     w.ring &= placed | ~c->failure.nodes;
@@ -363,31 +371,82 @@ int forecast_failure(const struct forecast_basis *b, struct failure failure,
 
 /* ---- each crash ---- */
 
+struct crash_estimate {
+    struct forecaster forecaster;
+    /* The restarts of one node's VMs, which are reported together. NULL if no times are needed. */
+    struct restart *restart;
+    unsigned restarts;
+    int rc;
+};
+
+static void time_and_report_restarts(struct crash_estimate *e)
+{
+    const struct state *s = e->forecaster.b->s;
+
+    if (e->restarts > 0 && e->rc == 0) {
+        e->rc = forecast_time_restarts(s, NODE_BIT(e->restart[0].from), e->restart, e->restarts);
+    }
+    for (const struct restart *r = e->restart; r < e->restart + e->restarts && e->rc == 0; r++) {
+        report_vm(&e->forecaster, (struct vm_forecast){.vm = state_vm(s, r->vm->name),
+                                                       .from = r->from,
+                                                       .candidate = r->to,
+                                                       .why = "",
+                                                       .times = r->times});
+    }
+    e->restarts = 0;
+}
+
 static void report_restart(void *ctx, const struct restart_forecast *f)
 {
-    const struct forecaster *c = ctx;
-    const struct state *s = c->b->s;
+    struct crash_estimate *e = ctx;
+    const struct forecaster *c = &e->forecaster;
+    struct vm *vm = c->b->takeover_side != 0 ? state_vm(c->b->s, f->vm->name) : f->vm;
 
-    if ((c->failure.nodes & NODE_BIT(f->from)) != 0) {
-        report_vm(c, (struct vm_forecast){.vm = c->b->takeover_side != 0 ? state_vm(s, f->vm->name) : f->vm,
+    if ((c->failure.nodes & NODE_BIT(f->from)) == 0) {
+        return;
+    }
+    if (e->restart == NULL || f->to == 0) {
+        report_vm(c, (struct vm_forecast){.vm = vm,
                                           .from = f->from,
                                           .candidate = f->to,
                                           .no_other_node = f->no_other_node,
-                                          .why = f->why,
-                                          .down_ms = outlook_estimate_start_ms(&s->node[f->from], f->vm)});
+                                          .why = f->why});
+        return;
     }
+    if (e->restarts > 0 && e->restart[0].from != f->from) {
+        time_and_report_restarts(e);
+    }
+    e->restart[e->restarts++] = (struct restart){
+        .vm = vm, .from = f->from, .to = f->to, .earliest_ms = first_start_ms(&c->of_node[f->from])};
 }
 
 /* Uses the placement of spare.c, which needs no copy of the state for each node. */
-static int estimate_crashes(const struct forecast_basis *b, node_set nodes,
-                            const struct forecast_listener *listener)
+static int place_vms_of_each_node(struct crash_estimate *e)
 {
-    struct incident_outcome of_node[NODES_MAX + 1] = {0};
-    struct forecaster c = {b, listener, {FAILURE_CRASH, nodes}, of_node, NULL};
+    const struct forecast_basis *b = e->forecaster.b;
     struct state *scratch;
     struct world w;
     int rc;
 
+    if (b->takeover_side == 0) {
+        return core_forecast_restarts(b->s, b->w, report_restart, e);
+    }
+    scratch = prepare_scratch(b, e->forecaster.failure, &w);
+    rc = scratch != NULL ? core_forecast_restarts(scratch, &w, report_restart, e) : RC_NO_MEMORY;
+    state_free(scratch);
+    return rc;
+}
+
+static int estimate_crashes(const struct forecast_basis *b, node_set nodes,
+                            const struct forecast_listener *listener)
+{
+    struct incident_outcome of_node[NODES_MAX + 1] = {0};
+    struct crash_estimate e = {.forecaster = {b, listener, {FAILURE_CRASH, nodes}, of_node, NULL}};
+    int rc;
+
+    if (listener->needs_times && (e.restart = calloc(b->s->vms + 1, sizeof *e.restart)) == NULL) {
+        return RC_NO_MEMORY;
+    }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct failure crash = {FAILURE_CRASH, NODE_BIT(id)};
 
@@ -395,13 +454,12 @@ static int estimate_crashes(const struct forecast_basis *b, node_set nodes,
             of_node[id] = forecast_node(b, crash, read_group_facts(b, crash), id).own;
         }
     }
-    if (b->takeover_side == 0) {
-        return core_forecast_restarts(b->s, b->w, report_restart, &c);
+    rc = place_vms_of_each_node(&e);
+    if (e.restart != NULL) {
+        time_and_report_restarts(&e);
     }
-    scratch = prepare_scratch(b, c.failure, &w);
-    rc = scratch != NULL ? core_forecast_restarts(scratch, &w, report_restart, &c) : RC_NO_MEMORY;
-    state_free(scratch);
-    return rc;
+    free(e.restart);
+    return rc != 0 ? rc : e.rc;
 }
 
 static void note_node_that_lacks_room(void *ctx, const struct vm_forecast *f)

@@ -7,6 +7,7 @@
 #ifndef CLUSTERD_CORE_EXPLAIN_FORECAST_H
 #define CLUSTERD_CORE_EXPLAIN_FORECAST_H
 
+#include "core/explain/forecast_times.h"
 #include "core/explain/incident.h"
 #include "core/room/room.h"
 
@@ -64,10 +65,9 @@ struct vm_forecast {
     uint32_t candidate; /* the node that would take the VM, or 0. Only VM_RESTARTS promises that it does. */
     bool no_other_node; /* no node accepts any VM */
     const char *why;    /* the placement's reason for the candidate, or for having none; may be empty */
-    /* The times of a restart. They end when QEMU runs, so the guest's boot is additional. */
-    uint32_t down_ms;  /* from the failure */
-    uint32_t start_ms; /* the start alone */
-    bool measured;     /* start_ms is not a guess */
+    struct restart_times times; /* of a restart, from the failure; else zero */
+    uint32_t start_ms;          /* the start alone */
+    bool measured;              /* start_ms is not a guess */
 };
 
 /* What a failure does to the cluster as a whole. */
@@ -87,18 +87,19 @@ struct forecast_listener {
     /* As in struct failover_listener. If it is NULL, no operator approves a plan. */
     void (*step)(void *ctx, const struct room_step *step, bool needs_approval);
     void *ctx;
+    bool needs_times; /* only for forecast_each_crash(), which is cheaper without them */
 };
 
 /* All facts about the node, except the counts of its VMs. */
 struct incident_facts forecast_node_facts(const struct forecast_basis *b, uint32_t node);
 /* The cheap part of a forecast, which places no VM unless the failure is a split. */
 void forecast_nodes(const struct forecast_basis *b, struct failure failure, struct failure_forecast *out);
-/* Calls the listener for each active VM: first for those of the failed nodes, in start order. It plays the
+/* Calls the listener for each active VM: first for those of the failed nodes. It plays the
  * recovery on a copy of the state. Returns 0 or RC_NO_MEMORY. */
 int forecast_failure(const struct forecast_basis *b, struct failure failure,
                      const struct forecast_listener *listener, struct failure_forecast *out);
 /* The same for the crash of each single node, at about the cost of one. It reports only that node's protected
- * VMs, and their times ignore the wait for other starts. Without quorum, it reports nothing. */
+ * VMs. Without quorum, it reports nothing. */
 int forecast_each_crash(const struct forecast_basis *b, const struct forecast_listener *listener);
 
 #endif

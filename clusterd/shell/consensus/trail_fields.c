@@ -42,12 +42,24 @@ static bool put_job_action(struct history_row *row, uint64_t kind, const char *s
     return true;
 }
 
+static void put_start_order(const struct vm *vm, const struct op *o, struct history_row *row)
+{
+    if (vm != NULL && vm->set.start_after[0] != '\0') {
+        trail_put_field(row, "start_after", vm->set.start_after);
+        trail_put_flag(row, "wait_timed_out",
+                       o != NULL && o->kind == OP_START && (o->phase & START_WAITED) != 0);
+    }
+}
+
 static void put_job(const struct state *s, const struct event *e, struct history_row *row)
 {
     const struct op *o = state_op(s, e->id);
 
     if (put_job_action(row, e->num, e->subject, state_node(s, e->node))) {
         trail_put_flag(row, "same_reason", o != NULL && strcmp(o->why, e->why) == 0);
+    }
+    if (e->num == JOB_START) {
+        put_start_order(state_vm(s, e->subject), o, row);
     }
 }
 

@@ -8,13 +8,14 @@
  * last contact; detail: the reason node-up               same_boot: only clusterd has restarted; was_lost
  *   node-confirmed-down   by_devices: fence devices have confirmed it, not an operator
  *   op-begin              action=start: the start of a VM that is down; LEGACY: stopped_unseen
- *   job                   action=start; same_reason as the operation. Or action=fence; device; agent_node
+ *   job                   action=start; same_reason as the operation; start_after; wait_timed_out.
+ *                         Or action=fence; device; agent_node
  *   job-result            action, device and agent_node of the job; failed; running; detail: the error
  *   op-end                action=start; running
  *   vm-ended              detail: the cause
  *   vm-guest              answers
- *   vm-change             former_name if the VM was renamed; change: running, stopped (it should no longer
- *                         run), removed, or down. The last has a cause:
+ *   vm-change             former_name if the VM was renamed; change: running (boots: it is not ready yet),
+ *                         ready, stopped (it should no longer run), removed, or down. The last has a cause:
  *                           node        its node has failed; stopped if it should no longer run
  *                           displaced   to make room for the VM room_for
  *                           unreachable it stopped while its node had no quorum or contact; detail

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "core/guest/boot.h"
 #include "core/op/stop_wait.h"
 #include "core/shutdown/shutdown.h"
 #include "core/state_edit.h"
@@ -13,6 +14,7 @@ struct vm_facts {
     uint32_t node; /* where it has run since its last start; 0: it is off, or still starting */
     uint64_t op;
     bool should_run;
+    bool boots;            /* start_after and outages wait for it */
     bool awaits_power_off; /* the cluster expects its guest to power off */
     bool installs;         /* its guest's next shutdown ends an installation, and the VM starts again */
 };
@@ -27,10 +29,11 @@ struct entry {
     bool has_vm_down;
 };
 
-static struct vm_facts get_facts(const struct vm *vm)
+static struct vm_facts get_facts(const struct state *s, const struct vm *vm)
 {
     struct vm_facts facts = {.op = vm->op,
                              .should_run = vm->wanted == WANT_RUNNING,
+                             .boots = vm->check.boot.in_progress && !vm_counts_as_ready(s, vm),
                              .awaits_power_off = stop_wait_expects_power_off(vm),
                              .installs = vm->next != NULL && vm->next->after != AFTER_NOTHING};
 
@@ -70,7 +73,7 @@ void trail_vms_begin_entry(struct trail_vms *t, const struct state *s, const str
     }
     t->known = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     for (unsigned i = 0; i < s->vms; i++) {
-        const struct vm_facts facts = get_facts(s->vm[i]);
+        const struct vm_facts facts = get_facts(s, s->vm[i]);
 
         (void)remember(t, s->vm[i], &facts);
     }
@@ -181,7 +184,9 @@ static void add_change_of_vm(struct entry *entry, const struct vm *vm, const str
                              const struct vm_facts *now)
 {
     if (before->node == 0 && now->node != 0) {
-        (void)add_change(entry, vm->name, now->node, "running");
+        trail_put_flag(add_change(entry, vm->name, now->node, "running"), "boots", now->boots);
+    } else if (now->node != 0 && before->boots && !now->boots) {
+        (void)add_change(entry, vm->name, now->node, "ready");
     } else if (before->node != 0 && now->node == 0) {
         add_unplanned_stop(entry, vm, before, now);
     } else if (now->node == 0 && before->should_run && !now->should_run) {
@@ -195,7 +200,7 @@ static void add_change_of_vm(struct entry *entry, const struct vm *vm, const str
 
 static void compare_vm(struct trail_vms *t, struct entry *entry, const struct vm *vm)
 {
-    const struct vm_facts now = get_facts(vm);
+    const struct vm_facts now = get_facts(entry->s, vm);
     struct vm_facts *before = g_hash_table_lookup(t->known, vm->uuid);
 
     if (before == NULL) {

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/guest_failure.h"
 #include "core/guest/guest.h"
 #include "core/guest/boot.h"
 #include "core/guest/hook.h"
@@ -52,6 +53,12 @@ static void begin_check_grace_period(const struct app_checks *c, struct checked_
     v->failures = 0;
 }
 
+static void begin_boot_probes(const struct app_checks *c, struct checked_vm *v)
+{
+    v->probing = ROUND_NONE; /* an awaited result may describe the previous boot */
+    v->boot_probes_end_ms = c->base->now + MAX(BOOT_PROBES_MS, c->local->st->opt.start_after_timeout_ms);
+}
+
 /* Adds or updates the record that tracks the VM's application check. If memory runs out, the VM is not
  * checked. */
 static void track_app_check_of_vm(struct app_checks *c, const struct vm *vm)
@@ -70,8 +77,7 @@ static void track_app_check_of_vm(struct app_checks *c, const struct vm *vm)
     }
     if (v != NULL && (v->changed != vm->changed || v->grace_ms == 0)) {
         begin_check_grace_period(c, v, vm); /* the VM was started, migrated, reset or paused */
-        v->probing = ROUND_NONE;
-        v->boot_probes_end_ms = c->base->now + MAX(BOOT_PROBES_MS, c->local->st->opt.start_after_timeout_ms);
+        begin_boot_probes(c, v);
     }
 }
 
@@ -248,7 +254,8 @@ static void app_checks_on_event_applied(void *module, const struct event *e)
     struct app_checks *c = module;
     bool may_add = e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_DEADLINE ||
                    e->kind == EV_OP_END || e->kind == EV_CMD_VM_SET || e->kind == EV_CMD_VM_EDIT ||
-                   e->kind == EV_GUEST_FAILURE;
+                   e->kind == EV_GUEST_FAILURE ||
+                   (e->kind == EV_VM_CHECK && event_get(e, "rebooted") != NULL);
 
     if (may_add && c->next_ms > c->base->now + SOON_MS) {
         c->next_ms = c->base->now + SOON_MS;
@@ -281,6 +288,17 @@ static bool is_recorded(const struct state *s, const struct vm *vm, enum check_s
                                   : vm->check.index > vm->changed;
 }
 
+/* Takes ownership of `e`, which has the result. If this fails, the next probe reports again. */
+static void propose_check_event(struct app_checks *c, const struct vm *vm, struct event *e, const char *text)
+{
+    e->node = c->base->cfg.self;
+    memcpy(e->subject, vm->name, sizeof e->subject);
+    if (event_put(e, "check", vm->set.check) == 0 && event_set_text(e, text) == 0) {
+        (void)propose_event(c->proposals, e, 0);
+    }
+    event_fini(e);
+}
+
 static void report_check_state(struct app_checks *c, const struct checked_vm *v, const struct vm *vm,
                                enum check_state state, const char *check_output)
 {
@@ -290,14 +308,30 @@ static void report_check_state(struct app_checks *c, const struct checked_vm *v,
         return;
     }
     event_init(&e, EV_VM_CHECK);
-    e.node = c->base->cfg.self;
     e.index = c->round[v->probing].run->index;
     e.num = state;
-    memcpy(e.subject, vm->name, sizeof e.subject);
-    if (event_put(&e, "check", vm->set.check) == 0 && event_set_text(&e, check_output) == 0) {
-        (void)propose_event(c->proposals, &e, 0); /* on failure, the next probe reports again */
+    propose_check_event(c, vm, &e, check_output);
+}
+
+/* This begins no grace period, so a guest that keeps rebooting is still found to have failed. */
+void app_checks_handle_reboot_line(struct app_checks *c, const char *line)
+{
+    char uuid[40];
+    struct checked_vm *v =
+        sscanf(line, GUEST_REBOOT_PREFIX "%39s", uuid) == 1 ? find_checked_vm(c, uuid) : NULL;
+    const struct vm *vm = v != NULL ? checked_vm_state(c, v) : NULL;
+    struct event e;
+
+    if (!needs_app_check(c, vm) || !vm->check.boot.check_passed) {
+        return;
     }
-    event_fini(&e);
+    v->rebooted = true;
+    begin_boot_probes(c, v);
+    event_init(&e, EV_VM_CHECK);
+    e.index = c->local->applied;
+    e.num = CHECK_UNKNOWN;
+    base_add_event_field(c->base, &e, "rebooted", "1");
+    propose_check_event(c, vm, &e, "the guest has rebooted");
 }
 
 static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, const struct vm *vm,
@@ -311,7 +345,8 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
                            fault != NULL ? fault : "an operation on the VM is in progress");
         return;
     }
-    if (v->stopping && boot_check_has_passed(vm)) { /* else the agent has seen the previous boot end */
+    /* After a start, the agent has seen the previous boot end. */
+    if (v->stopping && (v->rebooted || boot_check_has_passed(vm))) {
         v->failures = 0;
         report_check_state(c, v, vm, CHECK_UNKNOWN, "the guest seems to be shutting down or rebooting");
         return;
@@ -344,6 +379,7 @@ static void handle_app_check_result_line(struct app_checks *c, enum check_round 
     }
     if (strcmp(word, "passed") == 0) {
         v->failures = 0;
+        v->rebooted = false;
         report_check_state(c, v, vm, CHECK_PASSED, answer);
     } else if (strcmp(word, "failed") == 0) {
         if (round == ROUND_REGULAR) {
