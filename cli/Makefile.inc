@@ -11,6 +11,7 @@ libcli_a_SOURCES = \
 	cli/cmd/alert.c \
 	cli/cmd/api.c \
 	cli/cmd/arm.c \
+	cli/cmd/availability.c \
 	cli/cmd/available.c cli/cmd/available.h \
 	cli/cmd/backup.c \
 	cli/cmd/changes.c cli/cmd/changes.h \
@@ -189,6 +190,10 @@ libcli_a_SOURCES = \
 	cli/validate/totem.c cli/validate/totem.h \
 	cli/validate/validate.c cli/validate/validate.h \
 	cli/validate/net_paths.c cli/validate/net_paths.h \
+	cli/view/availability.c cli/view/availability.h \
+	cli/view/availability_html.c \
+	cli/view/availability_json.c \
+	cli/view/availability_text.c \
 	cli/view/lists.c cli/view/lists.h \
 	cli/view/metrics.c cli/view/metrics.h \
 	cli/view/plan_text.c cli/view/plan_text.h \

@@ -54,7 +54,7 @@ extern const struct cli_handler cmd_alert[], cmd_arm[], cmd_load[], cmd_cluster[
     cmd_quorum[], cmd_rule[], cmd_status[], cmd_validate[], cmd_vm[], cmd_vm_adding[], cmd_vm_console[],
     cmd_vm_editing[], cmd_vm_import[], cmd_volume[], cmd_witness[], cmd_site[], cmd_network[], cmd_replica[],
     cmd_failover[], cmd_seed[], cmd_trial[], cmd_backup[], cmd_update[], cmd_vm_create[], cmd_vm_clone[];
-extern const struct cli_handler cmd_report[], cmd_drill[];
+extern const struct cli_handler cmd_report[], cmd_drill[], cmd_availability[];
 extern const struct cli_handler cmd_vm_disks[], cmd_vm_devices[], cmd_vm_screen[];
 extern const struct cli_handler cmd_role[], cmd_token[], cmd_vm_rename[], cmd_vm_power[], cmd_vlan[],
     cmd_upload[], cmd_vm_device_settings[];

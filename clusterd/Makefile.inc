@@ -25,6 +25,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/net_disk.c clusterd/common/net_disk.h \
 	clusterd/common/rate.c clusterd/common/rate.h \
 	clusterd/common/units.c clusterd/common/units.h \
+	clusterd/common/availability.h clusterd/common/replica_lag.h \
 	clusterd/common/rate_hours.c clusterd/common/rate_hours.h \
 	clusterd/common/image_list.c clusterd/common/image_list.h \
 	clusterd/common/start_profile.c clusterd/common/start_profile.h \

@@ -134,7 +134,7 @@ static void put_events(struct json_object *document, const struct store_port *po
     int rc;
 
     do { /* the newest page comes first */
-        const struct history_filter filter = {.before_index = more, .limit = EVENTS_PAGE, .more = &more};
+        const struct history_filter filter = {.before_position = more, .limit = EVENTS_PAGE, .more = &more};
         struct json_object *page = json_object_new_array();
 
         rc = port->history_read(port->ctx, &filter, append_event, page);

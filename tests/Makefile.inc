@@ -7,6 +7,7 @@ EXTRA_DIST += tests/nfs/cases.sh tests/nfs/guest.sh tests/nfs/machine.sh tests/n
 EXTRA_DIST += tests/changed tests/dialect tests/tarball tests/hints.py tests/hints.txt tests/requirements.md
 TESTS += tests/dialect tests/documents tests/example tests/hints.py tests/includes tests/levels tests/protocol
 
+include tests/availability/Makefile.inc
 include tests/bench/Makefile.inc
 include tests/unit/Makefile.inc
 include tests/scenarios/Makefile.inc

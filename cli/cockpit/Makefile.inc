@@ -3,6 +3,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/action_table.js \
 	cli/cockpit/actions.js \
 	cli/cockpit/adjustments.js \
+	cli/cockpit/availability.css \
 	cli/cockpit/cluster.css \
 	cli/cockpit/cluster.js \
 	cli/cockpit/clusterctl.js \
@@ -53,6 +54,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/timeline.js \
 	cli/cockpit/upload.js \
 	cli/cockpit/upload_area.js \
+	cli/cockpit/view_availability.js \
 	cli/cockpit/view_backups.js \
 	cli/cockpit/view_events.js \
 	cli/cockpit/view_node.js \

@@ -9,6 +9,7 @@ import {keepCurrent} from "./refresh.js";
 import {administrativeAccess, loadRights} from "./rights.js";
 import {search} from "./search.js";
 import {connect, live, watch} from "./state.js";
+import {availability} from "./view_availability.js";
 import {backups} from "./view_backups.js";
 import {events} from "./view_events.js";
 import {node} from "./view_node.js";
@@ -23,8 +24,8 @@ import {vms} from "./view_vms.js";
 import {volume} from "./view_volume.js";
 
 /** @type {View[]} */
-const views = [overview, vms, volumes, networks, rules, backups, replicas, alerts, updates, recoveries, events,
-    setup, vm, node, volume];
+const views = [overview, vms, volumes, networks, rules, backups, replicas, alerts, updates, recoveries,
+    availability, events, setup, vm, node, volume];
 
 const page = /** @type {HTMLElement} */ (document.getElementById("page"));
 const name = element("h1", {}, "Cluster");

@@ -74,6 +74,57 @@ interface ArgumentKey {
     help: string;
 }
 
+interface Availability {
+    from: string;
+    until: string;
+    /** The node whose record this is. */
+    node: string;
+    gaps: AvailabilityGap[];
+    tags: TagAvailability[];
+    vms: VmAvailability[];
+}
+
+interface AvailabilityFigures {
+    name: string;
+    /** up_ms as a part of up_ms and unplanned_ms, rounded down. */
+    percent: number | null;
+    up_ms: number;
+    planned_ms: number;
+    unplanned_ms: number;
+    unknown_ms: number;
+    /** The VM, or each VM of the tag, was meant to be off. */
+    off_ms: number;
+    /** Summarized outages make the times inexact. */
+    approximate: boolean;
+    /** The unplanned outages. */
+    failures: number;
+    /** The longest unplanned outage. */
+    longest_recovery_ms: number | null;
+    /** The greatest age of the newest backup. */
+    backup_age_ms: number | null;
+    /** The same for the replica; an upper limit unless it was behind. */
+    replica_age_ms: number | null;
+    /** The oldest first. */
+    outages: Outage[];
+    /** The other times in which it was not up, except for the gaps. */
+    periods: AvailabilityPeriod[];
+}
+
+/** A time for which the node has no record. It is unknown for every VM and tag. */
+interface AvailabilityGap {
+    from: string;
+    until: string;
+    cause: "begins-later" | "snapshot" | "not-written" | "pruned" | "no-quorum" | "cluster-down" | "clock";
+    text: string;
+}
+
+interface AvailabilityPeriod {
+    from: string;
+    until: string;
+    /** absent: the VM did not exist, or no VM had the tag. */
+    state: "off" | "unknown" | "absent";
+}
+
 interface AvailableStorage {
     kind: "mount" | "block-device" | "volume-group";
     path: string;
@@ -1077,6 +1128,26 @@ interface OptionList {
     options: ClusterOption[];
 }
 
+/** An outage is cut to the report's period. */
+interface Outage {
+    from: string;
+    until: string;
+    /** Without gaps. */
+    down_ms: number;
+    planned: boolean;
+    /** It was not over at the end of the period. */
+    ongoing: boolean;
+    cause: OutageCause;
+    /** For a tag, the VM with which the outage began. */
+    vm: string;
+    node: string | null;
+    detail: string | null;
+    /** Above 1, this summarizes so many outages of one hour, and the cause is that of the first. */
+    count: number;
+}
+
+type OutageCause = "migration" | "restart" | "stopped" | "suspended" | "shutdown" | "node-failed" | "no-quorum" | "vm-stopped" | "start-failed" | "displaced" | "check-failed" | "hung" | "crashed" | "sleeping" | "frozen" | "paused" | "storage" | "other";
+
 /** What a command that begins operations prints, with their final state unless --no-wait is given. It has the lists for several VMs or nodes, and is empty if there was nothing to do. */
 interface Outcome {
     operation?: Operation;
@@ -1782,6 +1853,34 @@ interface SupportReport {
     warning?: string;
 }
 
+interface TagAvailability {
+    name: string;
+    /** up_ms as a part of up_ms and unplanned_ms, rounded down. */
+    percent: number | null;
+    up_ms: number;
+    planned_ms: number;
+    unplanned_ms: number;
+    unknown_ms: number;
+    /** The VM, or each VM of the tag, was meant to be off. */
+    off_ms: number;
+    /** Summarized outages make the times inexact. */
+    approximate: boolean;
+    /** The unplanned outages. */
+    failures: number;
+    /** The longest unplanned outage. */
+    longest_recovery_ms: number | null;
+    /** The greatest age of the newest backup. */
+    backup_age_ms: number | null;
+    /** The same for the replica; an upper limit unless it was behind. */
+    replica_age_ms: number | null;
+    /** The oldest first. */
+    outages: Outage[];
+    /** The other times in which it was not up, except for the gaps. */
+    periods: AvailabilityPeriod[];
+    /** The VMs that had the tag in the period. */
+    vms: string[];
+}
+
 /** When all VMs with a tag would be ready again. Lists have the worst outcome first. */
 interface TagForecast {
     tag: string;
@@ -1962,6 +2061,35 @@ interface Vm {
     next: string | null;
     tied_to: string[] | null;
     tied_why: string | null;
+}
+
+interface VmAvailability {
+    name: string;
+    /** up_ms as a part of up_ms and unplanned_ms, rounded down. */
+    percent: number | null;
+    up_ms: number;
+    planned_ms: number;
+    unplanned_ms: number;
+    unknown_ms: number;
+    /** The VM, or each VM of the tag, was meant to be off. */
+    off_ms: number;
+    /** Summarized outages make the times inexact. */
+    approximate: boolean;
+    /** The unplanned outages. */
+    failures: number;
+    /** The longest unplanned outage. */
+    longest_recovery_ms: number | null;
+    /** The greatest age of the newest backup. */
+    backup_age_ms: number | null;
+    /** The same for the replica; an upper limit unless it was behind. */
+    replica_age_ms: number | null;
+    /** The oldest first. */
+    outages: Outage[];
+    /** The other times in which it was not up, except for the gaps. */
+    periods: AvailabilityPeriod[];
+    uuid: string;
+    removed: boolean;
+    former_names: string[];
 }
 
 /** How the VM's last backup to a directory has ended. */
@@ -2448,6 +2576,7 @@ interface CallForDocument {
     (...words: ["volume", "show", ...string[]]): Promise<Printed<VolumeDetails>>;
     (...words: ["volume", "upload", ...string[]]): Promise<Printed<Upload>>;
     (...words: ["arm", ...string[]]): Promise<Printed<Outcome>>;
+    (...words: ["availability", ...string[]]): Promise<Printed<Availability>>;
     (...words: ["balance", ...string[]]): Promise<Printed<BalanceProposal | Outcome>>;
     (...words: ["commands", ...string[]]): Promise<Printed<CommandList>>;
     (...words: ["disarm", ...string[]]): Promise<Printed<Outcome>>;

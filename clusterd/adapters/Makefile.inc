@@ -36,6 +36,10 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/runner/standby.c clusterd/adapters/runner/standby.h \
 	clusterd/adapters/runner/alert_input.c clusterd/adapters/runner/alert_input.h \
 	clusterd/adapters/slow_call.c clusterd/adapters/slow_call.h \
+	clusterd/adapters/store/availability.c clusterd/adapters/store/availability.h \
+	clusterd/adapters/store/availability_impl.h \
+	clusterd/adapters/store/availability_read.c \
+	clusterd/adapters/store/availability_spans.c \
 	clusterd/adapters/store/db.c clusterd/adapters/store/db.h \
 	clusterd/adapters/store/history.c clusterd/adapters/store/history.h \
 	clusterd/adapters/store/history_gaps.c \
@@ -49,6 +53,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/store/store_impl.h \
 	clusterd/adapters/store/store_read.c \
 	clusterd/adapters/store/worker.c clusterd/adapters/store/worker.h \
+	clusterd/adapters/store/worker_availability.c \
 	clusterd/adapters/store/worker_history.c \
 	clusterd/adapters/store/worker_impl.h \
 	clusterd/adapters/ticker.c clusterd/adapters/ticker.h \

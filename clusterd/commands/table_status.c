@@ -73,6 +73,23 @@ const struct command events_commands[] = {
              {.key = "after_index", .type = ARG_NUMBER, .level = ACCESS_VIEW},
              {.key = "before_index", .type = ARG_NUMBER, .level = ACCESS_VIEW},
              {.key = "limit", .type = ARG_NUMBER, .level = ACCESS_VIEW}}},
+    {.name = "availability", .level = ACCESS_VIEW,
+     .summary = "report the downtime of each VM and tag",
+     .details = "Shows planned and unplanned downtime, the outages with their causes, the longest recovery, and "
+                "the greatest age of the newest backup and replica. The default period is the current month. "
+                "A tag is down while any of its VMs is. The percentage leaves out planned downtime, unknown "
+                "time, and the time in which a VM was meant to be off. Time for which this node has no record "
+                "is unknown.",
+     .arg = {{.option = "month", .value = "M", .type = ARG_TEXT, .level = ACCESS_VIEW,
+              .help = "report this month, in local time: 2026-01, or last"},
+             {.option = "since", .value = "T", .type = ARG_TIME, .key = "since_ms", .level = ACCESS_VIEW,
+              .help = "report the time since T: 2h or 365d (ago), yesterday, or '2026-01-31 14:00'"},
+             {.option = "tag", .value = "TAG", .type = ARG_TEXT, .level = ACCESS_VIEW,
+              .help = "only this tag, and the VMs that had it in the period"},
+             {.option = "html", .value = "FILE", .type = ARG_PATH, .level = ACCESS_VIEW,
+              .help = "also write the report to FILE, as a self-contained HTML page with a timeline"},
+             {.key = "until_ms", .type = ARG_NUMBER, .level = ACCESS_VIEW},
+             {.key = "after", .type = ARG_NUMBER, .level = ACCESS_VIEW}}},
     {.name = NULL},
 };
 

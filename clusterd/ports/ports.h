@@ -49,13 +49,13 @@ struct history_row {
 /* Rows are read by their position in this node's trail, because a forced quorum reuses journal indexes. The
  * gaps between the positions that a read has searched are always delivered, and do not count for `limit`. */
 struct history_filter {
-    uint64_t after_index;  /* not 0: read forward, beginning with this position */
-    uint64_t before_index; /* 0: any; rows before this position */
-    int64_t since_ms;      /* 0: any */
-    const char *vm, *node; /* NULL: any */
-    const char *search;    /* NULL: any; those that have it in a text or a name, in any case */
-    bool recoveries;       /* those that tell how losses went; vm, node and search must be NULL then */
-    unsigned limit; /* the newest `limit` rows of those (the oldest behind after_index), oldest first */
+    uint64_t from_position;   /* not 0: read forward, beginning with this row */
+    uint64_t before_position; /* 0: any */
+    int64_t since_ms;         /* 0: any */
+    const char *vm, *node;    /* NULL: any */
+    const char *search;       /* NULL: any; those that have it in a text or a name, in any case */
+    bool recoveries;          /* those that tell how losses went; vm, node and search must be NULL then */
+    unsigned limit; /* the newest `limit` rows of those (the oldest with from_position), oldest first */
     uint64_t *more; /* may be NULL; gets the position for the next read; 0: there are no older rows */
     /* If not NULL, history_read() may return STORE_LATER. It then delivers the rows later, and finally calls
      * this with its result. The filter must stay valid until then. */
@@ -73,6 +73,9 @@ struct history_filter {
  * snapshot at the latest when that is answered.
  */
 #define STORE_LATER 1
+
+struct availability_note; /* ports/availability.h */
+struct availability_query;
 
 struct store_result {
     int rc;
@@ -112,6 +115,10 @@ struct store_port {
                         void (*cb)(void *cb_ctx, const struct history_row *row), void *cb_ctx);
     /* Why the trail cannot be written at present; NULL: it can. Valid until the next call. */
     const char *(*history_error)(void *ctx);
+    /* Adds the notes of whole entries, which become durable like rows. An error may be that of an earlier
+     * call; a baseline must follow it. Both are NULL in a store without an availability record. */
+    int (*availability_add)(void *ctx, const struct availability_note *notes, size_t count);
+    void (*availability_read)(void *ctx, const struct availability_query *query);
 };
 
 /* A program to run: an OCF agent's action or a fence agent's. */

@@ -19,6 +19,8 @@ libservice_a_SOURCES = \
 	clusterd/service/problem_list.c clusterd/service/problem_list.h \
 	clusterd/service/request.c clusterd/service/request.h clusterd/service/request_check.c \
 	clusterd/service/serve_alert.c \
+	clusterd/service/serve_availability.c \
+	clusterd/service/view_availability.c clusterd/service/view_availability.h \
 	clusterd/service/serve_arrival.c \
 	clusterd/service/serve_backup.c clusterd/service/view_backup.c clusterd/service/backup.h \
 	clusterd/service/view_backup_op.c clusterd/service/view_backup_directories.c \

@@ -42,7 +42,7 @@ extern const struct handler cluster_handlers[], node_handlers[], vm_handlers[], 
     storage_handlers[], metrics_handlers[], alert_handlers[], witness_handlers[], site_handlers[],
     explain_handlers[], load_handlers[], update_handlers[], new_disks_handlers[], replace_handlers[],
     disk_handlers[], backup_handlers[], shutdown_handlers[], room_handlers[];
-extern const struct handler console_handlers[], token_handlers[];
+extern const struct handler console_handlers[], availability_handlers[], token_handlers[];
 extern const struct handler *const handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */
 const struct handler *handler_find(const char *name);

@@ -118,8 +118,8 @@ static int make_events_result(struct call *c, const struct events_query *q, int 
         return err_set(c->err, rc, "the event history cannot be read on this node");
     }
     /* A removed node may still have events, so an unknown name is refused only if there are none. */
-    if (f->node != NULL && state_node_by_name(c->view.s, f->node) == NULL && f->after_index == 0 &&
-        f->before_index == 0 && json_object_array_length(q->list) == 0) {
+    if (f->node != NULL && state_node_by_name(c->view.s, f->node) == NULL && f->from_position == 0 &&
+        f->before_position == 0 && json_object_array_length(q->list) == 0) {
         return refuse_unknown_node(c, f->node);
     }
     *result = answer_wrap("events", json_object_get(q->list));
@@ -152,8 +152,8 @@ static int handle_event_history_query(struct call *c, struct json_object **resul
         .request = c->request,
         .read_only = c->view.read_only,
         .args = json_object_get(c->args),
-        .filter = {.after_index = arg_number(c, "after_index", 0),
-                   .before_index = arg_number(c, "before_index", 0),
+        .filter = {.from_position = arg_number(c, "after_index", 0),
+                   .before_position = arg_number(c, "before_index", 0),
                    .since_ms = (int64_t)arg_number(c, "since_ms", 0),
                    .vm = arg_text(c, "vm"),
                    .node = arg_text(c, "node"),

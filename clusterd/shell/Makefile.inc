@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libshell.a
 libshell_a_SOURCES = \
 	clusterd/ports/address.h \
+	clusterd/ports/availability.h \
 	clusterd/ports/console.h \
 	clusterd/ports/network.h \
 	clusterd/ports/ports.h \
@@ -38,6 +39,8 @@ libshell_a_SOURCES = \
 	clusterd/shell/consensus/snapshot_codec.c clusterd/shell/consensus/snapshot_codec.h \
 	clusterd/shell/consensus/status.c clusterd/shell/consensus/status.h \
 	clusterd/shell/consensus/trail.c clusterd/shell/consensus/trail.h \
+	clusterd/shell/consensus/trail_availability.c clusterd/shell/consensus/trail_availability.h \
+	clusterd/shell/consensus/vm_availability.c clusterd/shell/consensus/vm_availability.h \
 	clusterd/shell/consensus/trail_fields.c clusterd/shell/consensus/trail_fields.h \
 	clusterd/shell/consensus/trail_vms.c clusterd/shell/consensus/trail_vms.h \
 	clusterd/shell/consensus/witness.c clusterd/shell/consensus/witness.h \

@@ -535,7 +535,7 @@ void shell_run_pending_work(struct shell *sh)
         more = driver_has_pending_work(&sh->driver) || more;
     }
     outbox_flush(&sh->outbox);
-    trail_trim_history(&sh->trail);
+    trail_run_periodic_work(&sh->trail, local_state_is_current(&sh->replica));
     sh->busy = false;
 }
 

@@ -82,6 +82,12 @@ static void handle(void *unused, const char *data, size_t len, uint64_t request,
     rearm(&hosts[talks]);
 }
 
+static void send_answer(void *unused, uint64_t request, struct json_object *reply)
+{
+    (void)unused;
+    ipc_answer(ipc, request, json_object_to_json_string_ext(reply, JSON_C_TO_STRING_PLAIN));
+}
+
 void talk_to(uint32_t node)
 {
     talks = node;
@@ -141,6 +147,7 @@ int main(int argc, char **argv)
     }
     (void)snprintf(vm_agent, sizeof vm_agent, "%s/VirtualMachine", argv[1]);
     ctx = (struct request_ctx){.shell = hosts[1].sh,
+                               .answer = send_answer,
                                .store = &hosts[1].port,
                                .volume_dir = "/var/lib/clusterd/volumes",
                                .vm_agent = vm_agent,

@@ -155,7 +155,7 @@ static int history_read(void *ctx, const struct history_filter *f,
     const struct history_row row = {.time_ms = 1, .term = 1, .index = 9, .kind = "vm-add", .vm = "web1"};
 
     (void)ctx;
-    if (f->after_index < 9) {
+    if (f->from_position < 9) {
         cb(cb_ctx, &row);
     }
     return 0;

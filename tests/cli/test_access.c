@@ -20,6 +20,7 @@ static const struct right {
     const char *keys;
 } rights[] = {
     {"alert list", ACCESS_VIEW, ""},
+    {"availability", ACCESS_VIEW, "since_ms until_ms after"},
     {"balance plan", ACCESS_VIEW, ""},
     {"events", ACCESS_VIEW, "recoveries since_ms vm node search after_index before_index limit"},
     {"explain loss", ACCESS_VIEW, "node nodes zone"},

@@ -7,7 +7,8 @@ from scenes import MARKUP, broken, crowded, odd, show, show_own, three, wait_for
 from simulated import THREE, ready  # noqa: F401 (for run)
 
 ELEMENTS = ":is(main, dialog) :is(img, script, iframe, marquee, b)"
-VIEWS = ("vms", "volumes", "networks", "rules", "backups", "replicas", "alerts", "updates", "recoveries", "events")
+VIEWS = ("vms", "volumes", "networks", "rules", "backups", "replicas", "alerts", "updates", "recoveries",
+         "availability", "events")
 
 
 def wait_until_loaded(page):

@@ -4,7 +4,7 @@ import time
 from simulated import THREE, ready  # noqa: F401 (for run)
 
 TABS = ("/volumes", "/networks", "/rules", "/backups", "/replicas", "/alerts", "/updates", "/recoveries", "/events",
-        "/setup")
+        "/availability", "/setup")
 
 
 def row(page, name, css="main"):

@@ -100,6 +100,7 @@ void play_open(struct rig *r, char **w, unsigned n)
     event_init(&e, EV_OPEN);
     e.origin = id;
     e.num = ++r->term;
+    e.session = n > 1 ? 0 : r->s->node[id].session; /* a booted node has a new daemon */
     event_putf(&e, "boot", "boot-%u-%u", id, r->node[id].boots);
     r->w.self = id;
     put(r, &e);

@@ -3,9 +3,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "ports/availability.h"
 #include "shell/consensus/trail.h"
 
-static FILE *file;
+static FILE *file, *notes_file;
 static struct base base;
 static struct local_state local;
 static struct trail trail;
@@ -30,13 +31,25 @@ static int write_row(void *ctx, const struct history_row *r)
     return 0;
 }
 
-bool rows_open(const char *path)
+static int write_notes(void *ctx, const struct availability_note *notes, size_t count)
 {
-    file = fopen(path, "w");
+    (void)ctx;
+    return fwrite(notes, sizeof *notes, count, notes_file) == count ? 0 : -1;
+}
+
+bool rows_open(const char *corpus)
+{
+    g_autofree char *rows_path = g_strconcat(corpus, ".rows", NULL),
+                    *notes_path = g_strconcat(corpus, ".notes", NULL);
+
+    file = fopen(rows_path, "w");
+    notes_file = fopen(notes_path, "w");
+    local.base = &base;
+    base.p.store.availability_add = write_notes;
     base.p.client.log = no_log;
     base.p.store.history_add = write_row;
     trail_init(&trail, &base, &local);
-    return file != NULL;
+    return file != NULL && notes_file != NULL;
 }
 
 void rows_before(struct state *s, const struct event *e)
@@ -51,7 +64,7 @@ void rows_after(const struct event *e, uint64_t term, uint64_t index, const stru
 {
     const struct journal_entry entry = {.term = term, .index = index};
 
-    if (file != NULL && !a->duplicate) {
+    if (file != NULL) {
         trail_write_history_row(&trail, e, &entry, a, &row);
     }
 }
@@ -60,5 +73,6 @@ void rows_close(void)
 {
     if (file != NULL) {
         fclose(file);
+        fclose(notes_file);
     }
 }

@@ -522,7 +522,8 @@ int main(int argc, char **argv)
     char text[1024];
 
     if (f == NULL || r.s == NULL) {
-        fprintf(stderr, "usage: scenario FILE [CORPUS]   CORPUS.events, .state and .rows are written\n");
+        fprintf(stderr,
+                "usage: scenario FILE [CORPUS]   CORPUS.events, .state, .rows and .notes are written\n");
         return 2;
     }
     if (argc == 3) {
@@ -531,9 +532,8 @@ int main(int argc, char **argv)
         if (r.corpus == NULL) {
             die("cannot write", text);
         }
-        snprintf(text, sizeof text, "%s.rows", argv[2]);
-        if (!rows_open(text)) {
-            die("cannot write", text);
+        if (!rows_open(argv[2])) {
+            die("cannot write the rows of", argv[2]);
         }
     }
     while (fgets(text, sizeof text, f) != NULL) {

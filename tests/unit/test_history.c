@@ -71,7 +71,7 @@ static unsigned count_in_pages(const struct store_port *port, int64_t since_ms, 
     do {
         rows += look(port,
                      &(struct history_filter){
-                         .limit = 500, .since_ms = since_ms, .before_index = more, .more = &more})
+                         .limit = 500, .since_ms = since_ms, .before_position = more, .more = &more})
                     .n;
         ++*reads;
     } while (more != 0);
@@ -105,11 +105,12 @@ static void the_trail_is_kept(void **state)
     assert_int_equal(s.n, 1000);
     s = look(&port, &(struct history_filter){.limit = 10});
     assert_int_equal(s.first, 991);
-    s = look(&port, &(struct history_filter){.limit = 5000, .after_index = 991});
+    s = look(&port, &(struct history_filter){.limit = 5000, .from_position = 991});
     assert_int_equal(s.n, 10);
-    s = look(&port, &(struct history_filter){.limit = 10, .after_index = 501}); /* who follows misses none */
+    s = look(&port,
+             &(struct history_filter){.limit = 10, .from_position = 501}); /* who follows misses none */
     assert_int_equal(s.first, 501);
-    s = look(&port, &(struct history_filter){.limit = 10, .before_index = 501});
+    s = look(&port, &(struct history_filter){.limit = 10, .before_position = 501});
     assert_int_equal(s.first, 491);
     assert_int_equal(s.last, 500);
     s = look(&port, &(struct history_filter){.limit = 5000, .vm = "web1", .since_ms = 500000});
@@ -157,7 +158,7 @@ static void the_trail_is_searched_in_pieces(void **state)
     s = look(&port, &f);
     while (more != 0) {
         assert_int_equal(s.n, 0);
-        f.before_index = more;
+        f.before_position = more;
         s = look(&port, &f);
         pieces++;
     }
@@ -165,7 +166,7 @@ static void the_trail_is_searched_in_pieces(void **state)
     assert_int_equal(s.n, 1);
     assert_int_equal(s.first, 3);
     f = (struct history_filter){
-        .limit = 100, .search = "web1", .vm = "web1", .after_index = 6, .more = &more};
+        .limit = 100, .search = "web1", .vm = "web1", .from_position = 6, .more = &more};
     assert_int_equal(look(&port, &f).n, 100);
     assert_int_equal(more, 106);
     store_free(st);
@@ -196,7 +197,7 @@ static void rows_about_recoveries_are_found_by_themselves(void **state)
     assert_int_equal(s.n, 6);
     assert_int_equal(s.first, 2);
     assert_int_equal(s.last, 9);
-    s = look(&port, &(struct history_filter){.limit = 2, .recoveries = true, .before_index = 6});
+    s = look(&port, &(struct history_filter){.limit = 2, .recoveries = true, .before_position = 6});
     assert_int_equal(s.first, 3);
     assert_int_equal(s.last, 5);
     store_free(st);
@@ -225,10 +226,10 @@ static void recoveries_are_found_in_an_old_trail(void **state)
         s = look(&port, &f);
         assert_int_equal(s.n, piece == 1 ? 0 : 1);
         assert_int_equal(more != 0, piece < 2);
-        f.before_index = more;
+        f.before_position = more;
     }
     assert_int_equal(s.first, 3);
-    f.before_index = 0;
+    f.before_position = 0;
     s = look(&port, &f);
     assert_int_equal(s.n, 2);
     assert_int_equal(more, 0);
@@ -258,7 +259,7 @@ static void starts_long_before_any_failure_are_not_read(void **state)
         assert_int_equal(port.history_add(port.ctx, &r), 0);
     }
     for (uint64_t first = 13; first >= 9; first -= 2) { /* the failure, and the start just before it */
-        f.before_index = more;
+        f.before_position = more;
         assert_int_equal(look(&port, &f).first, first);
         assert_int_equal(more, first > 9 ? first : 0);
     }
@@ -450,10 +451,10 @@ static void indexes_that_a_forced_quorum_reuses_are_followed(void **state)
 
     (void)state;
     add_rows(&port, 1, 600, 1);
-    (void)look(&port, &(struct history_filter){.limit = 1, .after_index = 1000, .more = &end});
+    (void)look(&port, &(struct history_filter){.limit = 1, .from_position = 1000, .more = &end});
     r.term = 1000;
     assert_int_equal(port.history_add(port.ctx, &r), 0);
-    assert_int_equal(look(&port, &(struct history_filter){.limit = 10, .after_index = end}).last, 5);
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 10, .from_position = end}).last, 5);
     assert_int_equal(count_in_pages(&port, 0, &reads), 601);
     store_free(st);
 }
@@ -483,10 +484,10 @@ static void a_snapshot_of_unknown_entries_is_a_gap(void **state)
     expect_gap(s, 21, 90, "snapshot");
     assert_int_equal(s.gap.from_ms, 1000);
     expect_gap(look(&port, &(struct history_filter){.limit = 50, .recoveries = true}), 21, 90, "snapshot");
-    expect_gap(look(&port, &(struct history_filter){.limit = 50, .after_index = 21}), 21, 90, "snapshot");
+    expect_gap(look(&port, &(struct history_filter){.limit = 50, .from_position = 21}), 21, 90, "snapshot");
     expect_gap(look(&port, &(struct history_filter){.limit = 50, .since_ms = 4000}), 21, 90, "snapshot");
     assert_int_equal(look(&port, &(struct history_filter){.limit = 50, .since_ms = 5500}).gaps, 0);
-    assert_int_equal(look(&port, &(struct history_filter){.limit = 50, .before_index = 21}).gaps, 0);
+    assert_int_equal(look(&port, &(struct history_filter){.limit = 50, .before_position = 21}).gaps, 0);
     assert_int_equal(look(&port, &(struct history_filter){.limit = 3}).gaps, 0);
     store_free(st);
 }

@@ -5,13 +5,12 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "common/replica_lag.h"
 
-#define BUSY_MS     5000   /* retry delay while another job uses the VM */
-#define RETRY_MS    5000   /* retry delay after a cycle's first failure; doubles with each further one */
-#define RETRY_MAX   300000 /* maximum retry delay */
-#define ASK_MS      10000  /* retry delay for asking the replica site if it took the VM over (H2) */
-#define LATE_CYCLES 3      /* a replica is "behind" once its newest point is this many intervals old */
-#define LATE_MS     60000  /* a replica whose newest point is younger than this is never "behind" */
+#define BUSY_MS   5000   /* retry delay while another job uses the VM */
+#define RETRY_MS  5000   /* retry delay after a cycle's first failure; doubles with each further one */
+#define RETRY_MAX 300000 /* maximum retry delay */
+#define ASK_MS    10000  /* retry delay for asking the replica site if it took the VM over (H2) */
 
 const struct work_vm *schedule_find_vm_in_work_list(const struct work *w, const char *uuid)
 {
@@ -209,9 +208,8 @@ static void set_health(struct schedule_entry *t, const char *state, const char *
 
 bool schedule_update_replica_health(struct schedule_entry *t, const struct work_vm *vm, int64_t now_ms)
 {
-    int64_t late = (int64_t)LATE_CYCLES * vm->every_ms, age = now_ms - (t->safe != 0 ? t->safe : t->since);
+    int64_t late = replica_lag_limit_ms(vm->every_ms), age = now_ms - (t->safe != 0 ? t->safe : t->since);
 
-    late = late > LATE_MS ? late : LATE_MS;
     if (vm->asked != 0 ? t->failures == 0 : vm->paused || (!vm->running && !vm->off)) {
         return false; /* keep the health that was last reported */
     }

@@ -20,6 +20,14 @@ int db_exec(struct db *db, const char *sql)
     return sqlite3_exec(db->h, sql, NULL, NULL, NULL);
 }
 
+int db_get_used_bytes(struct db *db, int64_t *out)
+{
+    return db_get_number(db,
+                         "SELECT (c.page_count - f.freelist_count) * s.page_size FROM pragma_page_count c,"
+                         " pragma_freelist_count f, pragma_page_size s",
+                         out);
+}
+
 int db_prepare(struct db *db, sqlite3_stmt **stmt, const char *sql)
 {
     if (*stmt) {

@@ -38,6 +38,8 @@ void db_close(struct db *db);
 int db_exec(struct db *db, const char *sql);
 /* The first column of the first row; 0 when there is none. 0 or an extended SQLite code. */
 int db_get_number(struct db *db, const char *sql, int64_t *out);
+/* The bytes in use; free pages are used again before the file grows. 0 or an extended SQLite code. */
+int db_get_used_bytes(struct db *db, int64_t *out);
 /* Compiles once, into *stmt, then resets for the next use. 0 or an extended SQLite code. */
 int db_prepare(struct db *db, sqlite3_stmt **stmt, const char *sql);
 /* Steps a statement that has no rows, and resets it. 0 or an extended SQLite code. */

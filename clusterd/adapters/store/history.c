@@ -77,6 +77,9 @@ static int create_side_tables(struct history *h)
     if (code == SQLITE_OK) {
         code = period_create_table(h);
     }
+    if (code == SQLITE_OK) {
+        code = availability_open(&h->availability, &h->db);
+    }
     return code == SQLITE_OK ? db_exec(&h->db, "COMMIT") : code;
 }
 
@@ -112,6 +115,7 @@ static int open_file(struct history *h, struct err *err)
     }
     if (code != SQLITE_OK) {
         rc = db_fail(&h->db, code, "opening", err);
+        availability_close(&h->availability);
         db_close(&h->db);
     }
     return rc;
@@ -122,6 +126,7 @@ static void close_file(struct history *h)
     (void)sqlite3_finalize(h->insert);
     (void)sqlite3_finalize(h->insert_vm_change);
     h->insert = h->insert_vm_change = NULL;
+    availability_close(&h->availability);
     db_close(&h->db);
 }
 
@@ -324,28 +329,6 @@ int history_belongs(struct history *h, struct journal_uuid cluster, char note[PA
     return code == SQLITE_OK ? 0 : db_fail(&h->db, code, "writing the audit trail", err);
 }
 
-/* Bytes in use; free pages are used again before the file grows. */
-static int used_bytes(struct history *h, int64_t *out)
-{
-    sqlite3_stmt *stmt = NULL;
-    int code =
-        sqlite3_prepare_v2(h->db.h,
-                           "SELECT (c.page_count - f.freelist_count) * s.page_size FROM pragma_page_count c,"
-                           " pragma_freelist_count f, pragma_page_size s",
-                           -1, &stmt, NULL);
-
-    *out = 0;
-    if (code == SQLITE_OK) {
-        code = sqlite3_step(stmt);
-        if (code == SQLITE_ROW) {
-            *out = sqlite3_column_int64(stmt, 0);
-            code = SQLITE_OK;
-        }
-    }
-    (void)sqlite3_finalize(stmt);
-    return code;
-}
-
 #define OLDEST_ROWS                                                                                          \
     "(SELECT id, " ROW_TIME " AS ms FROM history ORDER BY id LIMIT " G_STRINGIFY(HISTORY_TRIM_ROWS) ")"
 
@@ -370,10 +353,13 @@ static int find_last_expired_row(struct history *h, uint32_t max_days, int64_t n
 
 static int find_last_excess_row(struct history *h, uint32_t max_mib, int64_t *position)
 {
-    int64_t bytes = 0;
-    int code = used_bytes(h, &bytes);
+    int64_t bytes = 0, other_bytes = 0;
+    int code = db_get_used_bytes(&h->db, &bytes);
 
-    if (code != SQLITE_OK || bytes <= (int64_t)max_mib << 20) {
+    if (code == SQLITE_OK) {
+        code = availability_get_bytes(&h->availability, &other_bytes);
+    }
+    if (code != SQLITE_OK || bytes - other_bytes <= (int64_t)max_mib << 20) {
         return code;
     }
     return db_get_number(&h->db, "SELECT max(id) FROM " OLDEST_ROWS, position);
@@ -419,5 +405,9 @@ int history_trim(struct history *h, uint32_t max_days, uint32_t max_mib, int64_t
         code = delete_rows_up_to(h, position, &deleted);
     }
     *more = code == SQLITE_OK && (deleted == HISTORY_TRIM_ROWS || period_summarize_rows(h));
+    if (code == SQLITE_OK && !*more) {
+        code = availability_trim(&h->availability, more);
+        *more = *more && code == SQLITE_OK;
+    }
     return code == SQLITE_OK ? 0 : db_fail(&h->db, code, "trimming the audit trail", err);
 }

@@ -10,6 +10,7 @@
 #ifndef CLUSTERD_ADAPTERS_HISTORY_H
 #define CLUSTERD_ADAPTERS_HISTORY_H
 
+#include "adapters/store/availability.h"
 #include "adapters/store/db.h"
 #include "ports/ports.h"
 
@@ -37,6 +38,7 @@ struct history {
     struct history_gap gap;
     int64_t pruned;              /* the highest index that was deleted; a replay does not store it again */
     struct journal_uuid cluster; /* whose trail it is, as far as history_belongs() was told */
+    struct availability availability;
 };
 
 /* Opens; a damaged file is set aside and a new one begun (*note says so, else it is empty). On an error there
@@ -62,8 +64,8 @@ int history_sync(struct history *h, uint64_t index, struct err *err);
  * it. *more: call again soon. */
 int history_trim(struct history *h, uint32_t max_days, uint32_t max_mib, int64_t now_ms, bool *more,
                  struct err *err);
-/* The newest rows that match, or with after_index the oldest; in order. A search ends after HISTORY_LOOKS_MAX
- * rows, and *f->more says where it goes on. */
+/* The newest rows that match, or with from_position the oldest; in order. A search ends after
+ * HISTORY_LOOKS_MAX rows, and *f->more says where it goes on. */
 int history_read(struct history *h, const struct history_filter *f,
                  void (*cb)(void *ctx, const struct history_row *row), void *ctx, struct err *err);
 

@@ -136,7 +136,7 @@ static int fill_page(struct history *h, struct search *s)
         h, &stmt, SELECT_ROWS "%s WHERE id >= %" PRId64 " AND id < %" PRId64 "%s%s ORDER BY id %s",
         f->recoveries ? "told CROSS JOIN history USING (id)" : "history", s->begin, s->end,
         f->vm ? " AND vm = ?1 AND vm <> ''" : "", f->node ? " AND node = ?2 AND node <> ''" : "",
-        f->after_index ? "ASC" : "DESC");
+        f->from_position ? "ASC" : "DESC");
 
     if (code == SQLITE_OK) {
         (void)sqlite3_bind_text(stmt, 1, f->vm, -1, SQLITE_STATIC);
@@ -199,7 +199,7 @@ static int search_forward(struct history *h, struct search *s)
 {
     int code;
 
-    s->begin = (int64_t)s->filter->after_index;
+    s->begin = (int64_t)s->filter->from_position;
     code = fill_page(h, s);
     s->end = page_is_full(s) ? s->examined + 1 : s->end;
     return code;
@@ -212,7 +212,7 @@ static int search_backward(struct history *h, struct search *s)
     int64_t floor = 0;
     int code = history_get_number(h, &floor, "SELECT min(id) FROM history");
 
-    s->end = f->before_index != 0 ? MIN((int64_t)f->before_index, s->end) : s->end;
+    s->end = f->before_position != 0 ? MIN((int64_t)f->before_position, s->end) : s->end;
     if (f->since_ms != 0 && period_summarize_rows(h)) {
         s->begin = s->end; /* the next read continues that */
         return code;
@@ -277,16 +277,16 @@ static void deliver_gaps(const GArray *gaps, guint *next, int64_t position, cons
 static int deliver_page(struct history *h, const struct search *s, const struct receiver *to)
 {
     const struct history_filter *f = s->filter;
-    const int64_t end = f->after_index != 0    ? s->end
-                        : f->before_index != 0 ? (int64_t)f->before_index
-                                               : INT64_MAX;
+    const int64_t end = f->from_position != 0     ? s->end
+                        : f->before_position != 0 ? (int64_t)f->before_position
+                                                  : INT64_MAX;
     g_autoptr(GArray) gaps = g_array_new(FALSE, FALSE, sizeof(struct placed_row));
     guint next_gap = 0;
     int code = gaps_read(h, &s->period, s->begin, end, gaps);
 
     for (guint i = 0; i < s->rows->len && code == SQLITE_OK; i++) {
         const struct placed_row *found =
-            &g_array_index(s->rows, struct placed_row, f->after_index != 0 ? i : s->rows->len - 1 - i);
+            &g_array_index(s->rows, struct placed_row, f->from_position != 0 ? i : s->rows->len - 1 - i);
 
         deliver_gaps(gaps, &next_gap, found->position, to);
         to->cb(to->ctx, &found->row);
@@ -309,13 +309,13 @@ int history_read(struct history *h, const struct history_filter *f,
     }
     code = history_get_number(h, &s.end, "SELECT ifnull(max(id), 0) + 1 FROM history");
     if (code == SQLITE_OK) {
-        code = f->after_index != 0 ? search_forward(h, &s) : search_backward(h, &s);
+        code = f->from_position != 0 ? search_forward(h, &s) : search_backward(h, &s);
     }
     if (code == SQLITE_OK) {
         code = deliver_page(h, &s, &(struct receiver){cb, ctx});
     }
     if (f->more != NULL) {
-        *f->more = (uint64_t)(f->after_index != 0 ? s.end : s.begin);
+        *f->more = (uint64_t)(f->from_position != 0 ? s.end : s.begin);
     }
     return code == SQLITE_OK ? 0 : db_fail(&h->db, code, "reading the audit trail", err);
 }

@@ -533,5 +533,7 @@ void store_port(struct store *st, struct store_port *out)
         .history_trim = store_history_trim,
         .history_read = store_history_read,
         .history_error = store_history_error,
+        .availability_add = store_availability_add,
+        .availability_read = store_availability_read,
     };
 }

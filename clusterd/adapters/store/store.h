@@ -13,6 +13,7 @@
 #define CLUSTERD_ADAPTERS_STORE_H
 
 #include "common/err.h"
+#include "ports/availability.h"
 #include "ports/ports.h"
 
 #define STORE_DB "clusterd.db"
@@ -33,5 +34,9 @@ int store_persist_copy(struct store *st, const struct journal_entry *entries, co
                        bool *fsync_failed, struct err *err);
 /* Writes the waiting rows of the audit trail. True: they still wait, try again later. */
 bool store_flush(struct store *st);
+
+/* Like availability_read() of availability.h. It does not call the query's `done`. */
+int store_availability_get_page(struct store *st, const struct availability_query *query,
+                                struct availability_page *page);
 
 #endif

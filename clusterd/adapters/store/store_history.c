@@ -123,3 +123,45 @@ bool store_history_flush(struct store *st)
     }
     return st->history_open && st->history.pendings != 0;
 }
+
+/* ---- the availability record ---- */
+
+/* Other errors than damage also hit the audit trail, which reports them. */
+static int availability_result(struct store *st, int rc, struct err *err)
+{
+    if (rc == RC_CORRUPT) {
+        (void)history_result(st, rc, err);
+    }
+    return rc;
+}
+
+int store_availability_add(void *ctx, const struct availability_note *notes, size_t count)
+{
+    struct store *st = ctx;
+    struct err err = ERR_INIT;
+
+    if (!st->history_open) {
+        return RC_IO;
+    }
+    return availability_result(st, availability_add(&st->history.availability, notes, count, &err), &err);
+}
+
+int store_availability_get_page(struct store *st, const struct availability_query *query,
+                                struct availability_page *page)
+{
+    struct err err = ERR_INIT;
+
+    if (!st->history_open) {
+        return RC_IO;
+    }
+    return availability_result(st, availability_read(&st->history.availability, query, page, &err), &err);
+}
+
+void store_availability_read(void *ctx, const struct availability_query *query)
+{
+    struct availability_page page = {};
+    const int rc = store_availability_get_page(ctx, query, &page);
+
+    query->done(query->ctx, rc, rc == 0 ? &page : NULL);
+    availability_page_clear(&page);
+}

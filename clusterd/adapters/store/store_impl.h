@@ -50,5 +50,7 @@ bool store_history_trim(void *ctx, uint32_t max_days, uint32_t max_mib, int64_t 
 int store_history_read(void *ctx, const struct history_filter *f,
                        void (*cb)(void *cb_ctx, const struct history_row *row), void *cb_ctx);
 const char *store_history_error(void *ctx);
+int store_availability_add(void *ctx, const struct availability_note *notes, size_t count);
+void store_availability_read(void *ctx, const struct availability_query *query);
 
 #endif

@@ -450,6 +450,7 @@ void store_worker_port(struct store_worker *w, struct store_port *out)
                                .load = load,
                                .set_aside = set_aside};
     worker_history_port(out);
+    worker_availability_port(out);
 }
 
 static void run_close(struct disk_side *disk, struct disk_job *job G_GNUC_UNUSED)

@@ -62,6 +62,7 @@ void worker_submit_rows(struct store_worker *w)
         batch->rows = g_steal_pointer(&w->history.rows);
         worker_submit(w, &batch->job);
     }
+    worker_submit_notes(w);
 }
 
 static int add_row(void *ctx, const struct history_row *row)
@@ -163,19 +164,56 @@ static bool trim(void *ctx, uint32_t max_days, uint32_t max_mib, int64_t now_ms)
     return true;
 }
 
+/* ---- jobs for which a client waits ---- */
+
+void worker_answer(struct waited_job *job, int rc)
+{
+    struct worker_history *h = &job->worker->history;
+
+    if (job->timer != 0) {
+        g_clear_handle_id(&job->timer, g_source_remove);
+        h->reads = g_list_remove(h->reads, job);
+        job->answer(job, rc);
+    }
+}
+
+/* The job leaves the queue, which therefore holds no more reads than there are waiting callers. */
+static void abandon_read(struct waited_job *job, int rc)
+{
+    worker_answer(job, rc);
+    if (g_async_queue_remove(job->worker->todo, job)) {
+        worker_free_job(&job->job);
+    }
+}
+
+static gboolean on_read_deadline(gpointer job)
+{
+    abandon_read(job, RC_TIMED_OUT);
+    return G_SOURCE_REMOVE;
+}
+
+void worker_submit_waited(struct store_worker *w, struct waited_job *job,
+                          void (*answer)(struct waited_job *job, int rc))
+{
+    job->worker = w;
+    job->answer = answer;
+    job->timer = g_timeout_add(w->config.read_wait_ms, on_read_deadline, job);
+    w->history.reads = g_list_prepend(w->history.reads, job);
+    worker_submit_rows(w);
+    worker_submit(w, &job->job);
+}
+
 /* ---- reading ---- */
 
 struct read_job {
-    struct disk_job job;
+    struct waited_job waited;
     struct history_filter filter; /* with its own texts */
     uint64_t more;
     GArray *rows;
     struct { /* only for the main thread */
-        struct store_worker *worker;
-        const struct history_filter *filter; /* NULL once it has its answer */
+        const struct history_filter *filter;
         void (*cb)(void *ctx, const struct history_row *row);
         void *ctx;
-        guint timer;
     } caller;
 };
 
@@ -191,21 +229,18 @@ static void run_read(struct disk_side *disk, struct disk_job *job)
     job->result.rc = disk->port.history_read(disk->store, &r->filter, collect_row, r->rows);
 }
 
-static void answer_caller(struct read_job *r, int rc)
+static void answer_read(struct waited_job *job, int rc)
 {
-    struct worker_history *h = &r->caller.worker->history;
-    const struct history_filter *f = g_steal_pointer(&r->caller.filter);
+    const struct read_job *r = (struct read_job *)job;
 
-    g_clear_handle_id(&r->caller.timer, g_source_remove);
-    h->reads = g_list_remove(h->reads, r);
-    f->done(r->caller.ctx, rc);
+    r->caller.filter->done(r->caller.ctx, rc);
 }
 
 static void finish_read(struct store_worker *w G_GNUC_UNUSED, struct disk_job *job)
 {
     struct read_job *r = (struct read_job *)job;
 
-    if (r->caller.filter == NULL) {
+    if (r->waited.timer == 0) {
         return;
     }
     for (guint i = 0; i < r->rows->len; i++) {
@@ -214,7 +249,7 @@ static void finish_read(struct store_worker *w G_GNUC_UNUSED, struct disk_job *j
     if (r->caller.filter->more != NULL) {
         *r->caller.filter->more = r->more;
     }
-    answer_caller(r, job->result.rc);
+    worker_answer(&r->waited, job->result.rc);
 }
 
 static void clear_read(struct disk_job *job)
@@ -225,24 +260,6 @@ static void clear_read(struct disk_job *job)
     g_free((void *)(uintptr_t)r->filter.node);
     g_free((void *)(uintptr_t)r->filter.search);
     g_array_unref(r->rows);
-}
-
-/* The job leaves the queue, which therefore holds no more reads than there are waiting callers. */
-static void abandon_read(struct read_job *r, int rc)
-{
-    answer_caller(r, rc);
-    if (g_async_queue_remove(r->caller.worker->todo, r)) {
-        worker_free_job(&r->job);
-    }
-}
-
-static gboolean on_read_deadline(gpointer ctx)
-{
-    struct read_job *r = ctx;
-
-    r->caller.timer = 0;
-    abandon_read(r, RC_TIMED_OUT);
-    return G_SOURCE_REMOVE;
 }
 
 static int read_rows(void *ctx, const struct history_filter *f,
@@ -262,14 +279,10 @@ static int read_rows(void *ctx, const struct history_filter *f,
     r->filter.search = g_strdup(f->search);
     r->filter.more = &r->more;
     r->rows = g_array_new(FALSE, FALSE, sizeof(struct history_row));
-    r->caller.worker = w;
     r->caller.filter = f;
     r->caller.cb = cb;
     r->caller.ctx = cb_ctx;
-    r->caller.timer = g_timeout_add(w->config.read_wait_ms, on_read_deadline, r);
-    w->history.reads = g_list_prepend(w->history.reads, r);
-    worker_submit_rows(w);
-    worker_submit(w, &r->job);
+    worker_submit_waited(w, &r->waited, answer_read);
     return STORE_LATER;
 }
 

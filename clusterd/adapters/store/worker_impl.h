@@ -1,4 +1,4 @@
-/* worker_impl.h - shared by worker.c (the thread and the journal) and worker_history.c (the audit trail). */
+/* worker_impl.h - shared by worker.c (the thread and the journal) and the other worker_*.c. */
 #ifndef CLUSTERD_ADAPTERS_STORE_WORKER_IMPL_H
 #define CLUSTERD_ADAPTERS_STORE_WORKER_IMPL_H
 
@@ -34,6 +34,20 @@ struct disk_job_type {
     void (*clear)(struct disk_job *job);                          /* frees its own fields; may be NULL */
 };
 
+/* The beginning of a read. Only the main thread uses the other members. */
+struct waited_job {
+    struct disk_job job;
+    struct store_worker *worker;
+    void (*answer)(struct waited_job *job, int rc);
+    guint timer; /* 0 once the caller has its answer */
+};
+
+struct worker_availability {
+    GArray *notes;  /* not yet in a job; or NULL */
+    size_t waiting; /* those, and the notes of unfinished jobs */
+    int rc;         /* of the last finished job */
+};
+
 struct worker_history {
     GArray *rows;           /* not yet in a job; or NULL */
     unsigned waiting;       /* those, and the rows of unfinished jobs */
@@ -60,6 +74,7 @@ struct store_worker {
         bool is_being_checked, is_damaged;
     } snapshot;
     struct worker_history history;
+    struct worker_availability availability;
 };
 
 /* Returns a zeroed job of type->size bytes. */
@@ -67,10 +82,16 @@ void *worker_new_job(const struct disk_job_type *type);
 void worker_free_job(struct disk_job *job);
 void worker_submit(struct store_worker *w, struct disk_job *job);
 
-/* Queues the rows that were added, so that the next job finds them in the store. */
+/* Queues the rows and notes that were added, so that the next job finds them in the store. */
 void worker_submit_rows(struct store_worker *w);
 /* Calls store_flush() soon. */
 void worker_schedule_flush(struct store_worker *w);
+/* Calls `answer` exactly once: at the deadline, at the store's end, or from worker_answer(). */
+void worker_submit_waited(struct store_worker *w, struct waited_job *job,
+                          void (*answer)(struct waited_job *job, int rc));
+void worker_answer(struct waited_job *job, int rc);
+void worker_submit_notes(struct store_worker *w);
+void worker_availability_port(struct store_port *out);
 void worker_history_port(struct store_port *out);
 /* Fails the waiting reads, and queues the remaining rows. */
 void worker_history_stop(struct store_worker *w);

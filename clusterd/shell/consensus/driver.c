@@ -19,9 +19,7 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
         return;
     }
     cluster_clock_on_event_applied(&d->clock, d->local, e);
-    if (!a.duplicate) {
-        trail_write_history_row(d->trail, e, entry, &a, &row);
-    }
+    trail_write_history_row(d->trail, e, entry, &a, &row);
     wrong = a.broken != NULL ? a.broken : core_check_touched(d->local->st);
     if (wrong != NULL && d->broken == NULL) {
         d->broken = wrong;

@@ -20,6 +20,7 @@ void trail_init(struct trail *t, struct base *base, struct local_state *local)
 void trail_fini(struct trail *t)
 {
     trail_vms_reset(&t->vms);
+    trail_availability_reset(&t->availability);
 }
 
 void trail_on_state_replaced(struct trail *t)
@@ -30,6 +31,7 @@ void trail_on_state_replaced(struct trail *t)
                                     .gap = {.last = st->index, .until_ms = st->time_ms, .cause = "snapshot"}};
 
     trail_vms_reset(&t->vms);
+    trail_availability_reset(&t->availability);
     if (st->index != 0) {
         t->base->p.store.history_add(t->base->p.store.ctx, &gap);
     }
@@ -111,6 +113,7 @@ void trail_begin_history_row(struct trail *t, const struct event *e, struct hist
     append_node_detail_to_text(st, e, job, row->text, sizeof row->text);
     trail_set_fields(st, e, row);
     trail_vms_begin_entry(&t->vms, st, e);
+    trail_availability_begin_entry(&t->availability, t->local, e);
     get_vm_name_of_event(t, e, job, row->vm);
     if (n != NULL) {
         snprintf(row->node, sizeof row->node, "%s", n->name);
@@ -145,8 +148,8 @@ static void append_to_text(struct history_row *row, const char *separator, const
     (void)g_strlcat(row->text, message, sizeof row->text);
 }
 
-void trail_write_history_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
-                             const struct applied *a, struct history_row *row)
+static void write_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
+                      const struct applied *a, struct history_row *row)
 {
     enum log_level level = entry->index <= t->local->replayed ? LOG_L_DEBUG : LOG_L_NOTICE;
     g_autoptr(GArray) changes = NULL;
@@ -186,8 +189,18 @@ void trail_write_history_row(struct trail *t, const struct event *e, const struc
     }
 }
 
-void trail_trim_history(struct trail *t)
+void trail_write_history_row(struct trail *t, const struct event *e, const struct journal_entry *entry,
+                             const struct applied *a, struct history_row *row)
 {
+    if (!a->duplicate) {
+        write_row(t, e, entry, a, row);
+    }
+    trail_availability_end_entry(&t->availability, t->local, e, a->rc == 0 && !a->duplicate, &t->vms);
+}
+
+void trail_run_periodic_work(struct trail *t, bool is_current)
+{
+    trail_availability_keep_current(&t->availability, t->local, is_current);
     if (t->base->now >= t->trim_ms) {
         bool more = t->base->p.store.history_trim(t->base->p.store.ctx, t->local->st->opt.history_max_days,
                                                   t->local->st->opt.history_max_mib,

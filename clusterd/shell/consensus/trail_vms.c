@@ -17,6 +17,8 @@ struct vm_facts {
     bool boots;            /* start_after and outages wait for it */
     bool awaits_power_off; /* the cluster expects its guest to power off */
     bool installs;         /* its guest's next shutdown ends an installation, and the VM starts again */
+    uint64_t index;        /* the last entry that has touched it */
+    enum downtime_cause down_cause; /* if that entry has taken it down unplanned */
 };
 
 /* An entry that has just been applied. */
@@ -27,6 +29,7 @@ struct entry {
     bool was_unreachable;
     GArray *changes;
     bool has_vm_down;
+    enum downtime_cause cause; /* of the VM that is being compared */
 };
 
 static struct vm_facts get_facts(const struct state *s, const struct vm *vm)
@@ -158,11 +161,16 @@ static struct history_row *add_change(struct entry *entry, const char *vm, uint3
 }
 
 static struct history_row *add_down(struct entry *entry, const struct vm *vm, uint32_t node,
-                                    const char *cause)
+                                    enum downtime_cause cause)
 {
+    static const char *const keys[DOWNTIME_CAUSES] = {[DOWNTIME_NODE] = "node",
+                                                      [DOWNTIME_DISPLACED] = "displaced",
+                                                      [DOWNTIME_QUORUM] = "unreachable",
+                                                      [DOWNTIME_VM] = "vm"};
     struct history_row *change = add_change(entry, vm->name, node, "down");
 
-    trail_put_field(change, "cause", cause);
+    trail_put_field(change, "cause", keys[cause]);
+    entry->cause = cause;
     entry->has_vm_down = true;
     return change;
 }
@@ -171,12 +179,14 @@ static void add_unplanned_stop(struct entry *entry, const struct vm *vm, const s
                                const struct vm_facts *now)
 {
     if (node_has_failed(entry, before->node)) {
-        trail_put_flag(add_down(entry, vm, before->node, "node"), "stopped", !now->should_run);
+        trail_put_flag(add_down(entry, vm, before->node, DOWNTIME_NODE), "stopped", !now->should_run);
     } else if (vm->room.displaced_by[0] != '\0') {
-        trail_put_field(add_down(entry, vm, before->node, "displaced"), "room_for", vm->room.displaced_by);
+        trail_put_field(add_down(entry, vm, before->node, DOWNTIME_DISPLACED), "room_for",
+                        vm->room.displaced_by);
     } else if (!stop_is_planned(entry, vm, before, now)) {
-        trail_put_field(add_down(entry, vm, before->node, entry->was_unreachable ? "unreachable" : "vm"),
-                        "detail", describe_stop(entry, before));
+        trail_put_field(
+            add_down(entry, vm, before->node, entry->was_unreachable ? DOWNTIME_QUORUM : DOWNTIME_VM),
+            "detail", describe_stop(entry, before));
     }
 }
 
@@ -192,7 +202,7 @@ static void add_change_of_vm(struct entry *entry, const struct vm *vm, const str
     } else if (now->node == 0 && before->should_run && !now->should_run) {
         (void)add_change(entry, vm->name, 0, "stopped");
     } else if (op_has_left_vm_down(entry, before, now)) {
-        trail_put_field(add_down(entry, vm, vm->owner, "vm"), "detail", describe_stop(entry, before));
+        trail_put_field(add_down(entry, vm, vm->owner, DOWNTIME_VM), "detail", describe_stop(entry, before));
     } else if (strcmp(before->name, now->name) != 0) {
         trail_put_field(add_change(entry, vm->name, 0, NULL), "former_name", before->name);
     }
@@ -206,8 +216,19 @@ static void compare_vm(struct trail_vms *t, struct entry *entry, const struct vm
     if (before == NULL) {
         before = remember(t, vm, &now);
     }
+    entry->cause = DOWNTIME_NONE;
     add_change_of_vm(entry, vm, before, &now);
     *before = now;
+    before->index = entry->s->index;
+    before->down_cause = entry->cause;
+}
+
+enum downtime_cause trail_vms_get_unplanned_stop(const struct trail_vms *t, const struct state *s,
+                                                 const struct vm *vm)
+{
+    const struct vm_facts *facts = g_hash_table_lookup(t->known, vm->uuid);
+
+    return facts != NULL && facts->index == s->index ? facts->down_cause : DOWNTIME_NONE;
 }
 
 static gboolean add_change_if_removed(gpointer uuid, gpointer facts, gpointer ctx)
@@ -224,7 +245,8 @@ static gboolean add_change_if_removed(gpointer uuid, gpointer facts, gpointer ct
 GArray *trail_vms_find_changes(struct trail_vms *t, const struct state *s, const struct event *e,
                                struct history_row *row)
 {
-    struct entry entry = {s, e, row, t->was_unreachable, g_array_new(FALSE, FALSE, sizeof *row), false};
+    struct entry entry = {
+        s, e, row, t->was_unreachable, g_array_new(FALSE, FALSE, sizeof *row), false, DOWNTIME_NONE};
     struct vm *const *touched = s->touched_all ? s->vm : s->touched;
     char count[16];
 

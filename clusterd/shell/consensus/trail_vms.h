@@ -10,6 +10,7 @@
 
 #include <glib.h>
 
+#include "common/availability.h"
 #include "core/state.h"
 #include "ports/ports.h"
 
@@ -26,5 +27,8 @@ void trail_vms_begin_entry(struct trail_vms *t, const struct state *s, const str
  * its own row. The caller frees the array. */
 GArray *trail_vms_find_changes(struct trail_vms *t, const struct state *s, const struct event *e,
                                struct history_row *row);
+/* Returns why the last applied entry has taken the VM down unplanned, or DOWNTIME_NONE. */
+enum downtime_cause trail_vms_get_unplanned_stop(const struct trail_vms *t, const struct state *s,
+                                                 const struct vm *vm);
 
 #endif
