@@ -8,29 +8,22 @@
  *     address IP
  *     disk TARGET BYTES [ALLOCATED]
  *     end
- *
- * It asks neither libvirt nor QEMU about the disks, because a query that hangs on lost storage would keep the
- * VM from migrating away (D8). It opens no block device, because that would prevent its deactivation.
  */
 #include <inttypes.h>
 #include <libvirt/libvirt-qemu.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <time.h>
 
-#include "disk/image.h"
 #include "domain/snapshot.h"
-#include "move/target.h"
+#include "move/disk_size.h"
 #include "vm/action.h"
 #include "vm/guest_info.h"
 
 #define INPUT_MAX       (4u << 20)
 #define ANSWER_S        1
 #define SPARE_MS        300
-#define SECTOR          512
 #define STATS_MAX_AGE_S 300
 
 /* ---- the guest ---- */
@@ -87,45 +80,15 @@ static void print_guest(virConnectPtr conn, const struct domain *d)
 
 /* ---- disks ---- */
 
-/* Returns 0 if the size is unknown. */
-static uint64_t size_of_device_or_network_disk(const char *disk)
-{
-    const struct target_driver *driver = target_find_driver_for_disk(disk);
-    CLEANUP(buf_fini) struct buf sectors = BUF_INIT;
-    struct err e = ERR_INIT;
-    char path[64];
-    uint64_t bytes = 0;
-    struct stat st;
-
-    if (disk[0] == '/' && stat(disk, &st) == 0 && S_ISBLK(st.st_mode)) {
-        (void)snprintf(path, sizeof path, "/sys/dev/block/%u:%u/size", major(st.st_rdev), minor(st.st_rdev));
-        return files_read(path, 4096, &sectors, NULL) == RC_OK && sectors.len > 0
-                   ? strtoull((const char *)sectors.data, NULL, 10) * SECTOR
-                   : 0;
-    }
-    return driver != NULL && driver->get_size != NULL && driver->get_size(disk, &bytes, &e) == RC_OK ? bytes
-                                                                                                     : 0;
-}
-
 static void print_disk(const struct domain_disk *disk)
 {
-    struct qcow2 header = {.size = 0};
-    struct stat st;
+    const struct disk_size size = disk_size_read(disk);
 
-    if (disk->file[0] == '\0') {
-        uint64_t bytes = size_of_device_or_network_disk(disk->source);
-
-        if (bytes != 0) {
-            printf("disk %.16s %" PRIu64 "\n", disk->target, bytes);
-        }
-        return;
+    if (size.bytes != 0 && disk->file[0] != '\0') {
+        printf("disk %.16s %" PRIu64 " %" PRIu64 "\n", disk->target, size.bytes, size.allocated);
+    } else if (size.bytes != 0) {
+        printf("disk %.16s %" PRIu64 "\n", disk->target, size.bytes);
     }
-    if (stat(disk->file, &st) < 0 ||
-        (strcmp(disk->format, "qcow2") == 0 && qcow2_read_header(disk->file, &header, NULL) != RC_OK)) {
-        return;
-    }
-    printf("disk %.16s %" PRIu64 " %" PRIu64 "\n", disk->target,
-           header.size != 0 ? header.size : (uint64_t)st.st_size, (uint64_t)st.st_blocks * SECTOR);
 }
 
 /* ---- the action ---- */

@@ -64,6 +64,7 @@ libcli_a_SOURCES = \
 	cli/cmd/vm_power.c \
 	cli/cmd/vm_rename.c \
 	cli/cmd/vm_edit.c cli/cmd/vm_edit.h \
+	cli/cmd/vm_nic.c \
 	cli/cmd/vm_import.c \
 	cli/cmd/vm_screen.c \
 	cli/cmd/vm_snapshot.c \

@@ -57,7 +57,7 @@ extern const struct cli_handler cmd_alert[], cmd_arm[], cmd_load[], cmd_cluster[
 extern const struct cli_handler cmd_report[], cmd_drill[], cmd_availability[];
 extern const struct cli_handler cmd_vm_disks[], cmd_vm_devices[], cmd_vm_screen[];
 extern const struct cli_handler cmd_role[], cmd_token[], cmd_vm_rename[], cmd_vm_power[], cmd_vlan[],
-    cmd_upload[], cmd_vm_device_settings[];
+    cmd_upload[], cmd_vm_device_settings[], cmd_vm_nic[];
 extern const struct cli_handler cmd_commands[], cmd_api[];
 extern const struct cli_handler *const cli_handlers[]; /* all these lists (handlers.c); ends with NULL */
 /* NULL when there is none. */

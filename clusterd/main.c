@@ -4,6 +4,7 @@
  */
 #include "service/backup.h"
 #include "service/request.h"
+#include "service/sight.h"
 #include "adapters/net/addresses.h"
 #include "adapters/api_server.h"
 #include "adapters/conf.h"
@@ -139,7 +140,10 @@ static void on_answer(void *ctx, uint64_t request, int rc, const struct err *err
 
 static void on_told(void *ctx, uint64_t request, const char *text)
 {
-    ipc_answer(((struct daemon *)ctx)->ipc, request, text);
+    struct daemon *d = ctx;
+
+    sight_end(&d->command, request, NULL);
+    ipc_answer(d->ipc, request, text);
 }
 
 /* ---- what comes in ---- */

@@ -1,5 +1,5 @@
-/* snapshots.c - the action `snapshots`: lists a VM's snapshots from the metadata on its volume and in Ceph.
- */
+/* snapshots.c - the actions `snapshots` and `size`. Snapshots are listed from the metadata on the VM's volume
+ * and in Ceph. */
 #include "host/host.h"
 
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "disk/rbd_image.h"
 #include "domain/snapshot.h"
 #include "domain/xml_read.h"
+#include "move/disk_size.h"
 #include "vm/rbd_snapshots.h"
 #include "vm/snapshot_file.h"
 
@@ -82,4 +83,29 @@ int list_vm_snapshots(struct json_object *request, struct json_object *result, s
         rc = all.item[i].kind == KIND_SNAPSHOT ? append_snapshot(list, &all.item[i], err) : RC_OK;
     }
     return rc;
+}
+
+int measure_vm_size(struct json_object *request, struct json_object *result, struct err *err)
+{
+    const char *xml = get_text(request, "xml");
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    uint64_t total = 0;
+
+    if (list_vm_snapshots(request, result, err) != RC_OK ||
+        domain_parse(xml, strlen(xml), "the VM's definition", &d, err) != RC_OK) {
+        return err->rc;
+    }
+    if (get_json(result, "warning") != NULL) {
+        return err_set(err, RC_FAILED, "%s", get_text(result, "warning"));
+    }
+    for (const struct domain_disk *disk = d.disks; disk < d.disks + d.n_disks; disk++) {
+        const uint64_t bytes = disk_is_writable_image(disk) ? disk_size_read(disk).bytes : 0;
+
+        if (bytes == 0 && disk_is_writable_image(disk)) {
+            return err_set(err, RC_FAILED, "cannot read the size of disk %s", disk->target);
+        }
+        total += bytes;
+    }
+    put_int(result, "bytes", (int64_t)total);
+    return RC_OK;
 }

@@ -1,6 +1,7 @@
 libagents_a_SOURCES += \
 	agents/move/channel.c agents/move/channel.h \
 	agents/move/converge.c agents/move/converge.h \
+	agents/move/disk_size.c agents/move/disk_size.h \
 	agents/move/growing.c agents/move/growing.h \
 	agents/move/memory_stream.c agents/move/memory_stream.h \
 	agents/move/method.c agents/move/method.h \

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "commands/owner.h"
 #include "core/options.h"
 #include "output/output.h"
 
@@ -147,6 +148,11 @@ static struct json_object *describe_keys(const struct command *command, bool of_
     for (unsigned i = 0; i < n; i++) {
         append_json(list, describe_key(&rows[i], type_of_key(&rows[i]), defaults));
     }
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *key = json_object_array_get_idx(list, i);
+
+        put_bool(key, "own", of_vm && setting_allows_owner(out_text(key, "key")));
+    }
     return list;
 }
 
@@ -167,6 +173,7 @@ static struct json_object *describe_argument(const struct command *command, cons
     put_bool(o, "many", a->many);
     put_bool(o, "required", (a->needed & ON_LINE) != 0);
     put_text(o, "level", access_level_word(a->level));
+    put_bool(o, "own", command_allows_owner(command, a));
     if (a->word != NULL && (a->type == ARG_SETTINGS || a->type == ARG_OPTIONS || a->type == ARG_PAIRS)) {
         AUTO_JSON struct json_object *keys = describe_keys(command, a->type == ARG_SETTINGS);
 
@@ -189,6 +196,7 @@ static struct json_object *describe_command(const struct command *command)
     put_text(o, "summary", command->summary);
     put_text_or_null(o, "details", command->details);
     put_text(o, "level", access_level_word(command->level));
+    put_bool(o, "own", command_allows_owner(command, NULL));
     put_json(o, "arguments", arguments);
     return o;
 }

@@ -1,13 +1,10 @@
 #include "device_edit.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "domain/xml_read.h"
 #include "output/output.h"
 #include "vm_edit.h"
-
-#define X(text) ((const xmlChar *)(text))
 
 static void device_edit_fini(struct device_edit *e)
 {
@@ -64,14 +61,6 @@ int device_edit_run(struct cli *c, int (*edit)(struct device_edit *e))
     return rc != 0 ? rc : edit(&e);
 }
 
-struct cli_text device_child_attribute(const xmlNode *parent, const char *child, const char *name)
-{
-    const xmlNode *n = xml_child(parent, child, true);
-    AUTO_XML_TEXT xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
-
-    return cli_format("%s", value != NULL ? (const char *)value : "");
-}
-
 void device_append_name(struct cli_text *list, const char *word)
 {
     *list = cli_format("%s%s%s", list->text, list->text[0] != '\0' ? ", " : "", word);
@@ -93,48 +82,4 @@ const struct domain_disk *device_edit_find_drive(const struct device_edit *e, co
                          "VM '%s' has no drive '%.64s'", e->c->arg[0], target);
     }
     return disk;
-}
-
-bool device_is_interface(const struct domain_device *device)
-{
-    return strcmp(device->kind, "interface") == 0;
-}
-
-static struct cli_text mac_of(const struct domain_device *nic)
-{
-    return device_child_attribute(nic->node, "mac", "address");
-}
-
-bool device_nic_matches(const struct domain_device *nic, const char *name)
-{
-    return strcasecmp(mac_of(nic).text, name) == 0 || strcmp(nic->source, name) == 0 ||
-           strcmp(cli_format("%s:%s", nic->type, nic->source).text, name) == 0;
-}
-
-const struct domain_device *device_edit_find_nic(struct device_edit *e, const char *name)
-{
-    struct cli *c = e->c;
-    const struct domain_device *found = NULL;
-    struct cli_text all = {""};
-    unsigned matches = 0;
-
-    for (size_t i = 0; i < e->d.n_devices; i++) {
-        const struct domain_device *nic = &e->d.devices[i];
-
-        if (device_is_interface(nic)) {
-            device_append_name(&all, cli_format("%s (%s)", mac_of(nic).text,
-                                                nic->source[0] != '\0' ? nic->source : nic->type)
-                                         .text);
-            found = device_nic_matches(nic, name) && matches++ == 0 ? nic : found;
-        }
-    }
-    if (found == NULL || matches > 1) {
-        e->rc = cli_refuse(c, matches > 1 ? RC_USAGE : RC_NOT_FOUND,
-                           all.text[0] != '\0' ? cli_format("name one by its MAC address: %s", all.text).text
-                                               : NULL,
-                           "VM '%s' has %s network interface%s '%.64s'", c->arg[0],
-                           matches > 1 ? "several" : "no", matches > 1 ? "s on" : "", name);
-        return NULL;
-    }
-    return found;
 }

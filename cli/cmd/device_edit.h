@@ -18,7 +18,6 @@ struct device_edit {
     struct xml_edit text;
     xmlNode *devices;
     xmlNode *draft; /* owned; a copy of <devices> that receives new elements */
-    int rc;         /* of the error that device_edit_find_nic() has printed */
 };
 
 /* Loads the definition of the VM that the first argument names, and calls `edit`. */
@@ -27,15 +26,9 @@ int device_edit_run(struct cli *c, int (*edit)(struct device_edit *e));
 int device_edit_apply(struct device_edit *e);
 int device_edit_fail(const struct device_edit *e, const struct err *err);
 
-/* These return NULL after printing an error. */
+/* Returns NULL after printing an error. */
 const struct domain_disk *device_edit_find_drive(const struct device_edit *e, const char *target);
-const struct domain_device *device_edit_find_nic(struct device_edit *e, const char *name);
 
-/* Returns an attribute of a child element, or "". */
-struct cli_text device_child_attribute(const xmlNode *parent, const char *child, const char *name);
 void device_append_name(struct cli_text *list, const char *word);
-bool device_is_interface(const struct domain_device *device);
-/* Whether this is the interface's MAC address or network, also written as "bridge:NAME". */
-bool device_nic_matches(const struct domain_device *nic, const char *name);
 
 #endif

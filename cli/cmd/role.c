@@ -7,6 +7,7 @@
 
 #include "cli.h"
 #include "common/ipc.h"
+#include "common/units.h"
 #include "core/role.h"
 #include "output/output.h"
 #include "request/client.h"
@@ -18,6 +19,54 @@ static void add_level_and_vms(struct table *t, struct json_object *role)
 {
     table_cell(t, "%s", out_text(role, "level"));
     table_cell(t, "%s", out_is_null(role, "vms") ? "all" : out_join(out_get(role, "vms")));
+}
+
+static struct cli_text format_size_and_quota(struct json_object *role, const char *key)
+{
+    const uint64_t quota = (uint64_t)out_int(role, key);
+
+    return cli_format("%s%s%s", size_text((uint64_t)out_int(out_get(role, "used"), key)).text,
+                      quota != 0 ? " of " : "", quota != 0 ? size_text(quota).text : "");
+}
+
+static void add_quotas(struct table *t, const char *name, struct json_object *role)
+{
+    static const char *const lists[] = {"templates", "networks", "volumes"};
+    const long long cpus = out_int(role, "cpus");
+
+    table_cell(t, "%s", name);
+    table_cell(t, "%s", format_size_and_quota(role, "memory").text);
+    table_cell(t, "%lld%s", (long long)out_int(out_get(role, "used"), "cpus"),
+               cpus != 0 ? cli_format(" of %lld", cpus).text : "");
+    table_cell(t, "%s", format_size_and_quota(role, "disk").text);
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        table_cell(t, "%s", out_is_null(role, lists[i]) ? "-" : out_join(out_get(role, lists[i])));
+    }
+}
+
+/* Prints a second table for the roles with the level own, if there are any. */
+static void print_quotas(struct json_object *roles, const char *name_key)
+{
+    static const char *const heads[] = {"ROLE",      "MEMORY",   "VCPUS",  "DISK",
+                                        "TEMPLATES", "NETWORKS", "VOLUMES"};
+    struct table *t;
+
+    if (out_find(roles, "level", "own") == NULL) {
+        return;
+    }
+    t = table_new(sizeof heads / sizeof *heads);
+    for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
+        table_cell(t, "%s", heads[i]);
+    }
+    for (size_t i = 0; i < out_length(roles); i++) {
+        struct json_object *role = json_object_array_get_idx(roles, i);
+
+        if (!out_is_null(role, "used")) {
+            add_quotas(t, out_text(role, name_key), role);
+        }
+    }
+    printf("\n");
+    table_print(t, 0);
 }
 
 static void print_roles(struct json_object *document)
@@ -33,10 +82,11 @@ static void print_roles(struct json_object *document)
         struct json_object *role = json_object_array_get_idx(roles, i);
 
         table_cell(t, "%s", out_text(role, "name"));
-        table_cell(t, "%s", out_text(role, "group"));
+        table_cell(t, "%s", out_text(role, "group")[0] != '\0' ? out_text(role, "group") : "-");
         add_level_and_vms(t, role);
     }
     table_print(t, 0);
+    print_quotas(roles, "name");
 }
 
 static void print_grants(struct json_object *document)
@@ -58,6 +108,7 @@ static void print_grants(struct json_object *document)
         add_level_and_vms(t, grant);
     }
     table_print(t, 0);
+    print_quotas(grants, "role");
 }
 
 static int run_list(struct cli *c)

@@ -439,7 +439,7 @@ static void put_request_index(struct cli *c, struct json_object *options)
 {
     AUTO_JSON struct json_object *quorum = NULL;
 
-    if (geteuid() == 0 && client_call(c, "quorum", NULL, &quorum, NULL) == 0) {
+    if (permission_is_unlimited() && client_call(c, "quorum", NULL, &quorum, NULL) == 0) {
         put_int(options, "requested_at", out_int(quorum, "index"));
     }
 }

@@ -1,10 +1,9 @@
-/* vm_device.c - `vm disk add|attach|remove`, `vm media insert|eject` and `vm nic add|remove`. */
+/* vm_device.c - `vm disk add|attach|remove` and `vm media insert|eject`. */
 #include <errno.h>
 #include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 #include "common/net_disk.h"
@@ -345,63 +344,6 @@ static int eject_medium(struct device_edit *e)
     return replace_medium(e, drive, NULL);
 }
 
-/* ---- network interfaces ---- */
-
-static bool is_unicast_mac(const char *text)
-{
-    static const char digits[] = "0123456789abcdefABCDEF";
-
-    for (unsigned i = 0; i < 6; i++) {
-        if (strspn(text + 3 * (size_t)i, digits) != 2 || text[3 * i + 2] != (i < 5 ? ':' : '\0')) {
-            return false;
-        }
-    }
-    return strchr("02468aceACE", text[1]) != NULL;
-}
-
-static int add_nic(struct device_edit *e)
-{
-    struct cli *c = e->c;
-    char network[NEW_VM_NETWORK_SIZE];
-    struct cli_text model = cli_format("%s", cli_flag(c, "model") ? cli_value(c, "model") : "");
-    struct spec_nic nic = {.network = network, .mac = cli_value(c, "mac")};
-    int rc = new_vm_choose_network(&(struct new_disks){.c = c}, c->arg[1], network);
-
-    if (rc != 0 || network[0] == '\0') {
-        return rc != 0 ? rc : cli_refuse(c, RC_USAGE, NULL, "a network interface needs a bridge or network");
-    }
-    if (nic.mac != NULL && !is_unicast_mac(nic.mac)) {
-        return cli_refuse(c, RC_USAGE, "for example: 52:54:00:12:34:56",
-                          "'%.64s' is not a unicast MAC address", nic.mac);
-    }
-    for (size_t i = 0; i < e->d.n_devices; i++) {
-        const struct domain_device *other = &e->d.devices[i];
-
-        if (device_is_interface(other) && nic.mac != NULL && device_nic_matches(other, nic.mac)) {
-            return cli_refuse(c, RC_REFUSED, NULL, "VM '%s' already has an interface with address %s",
-                              c->arg[0], nic.mac);
-        }
-        if (device_is_interface(other) && model.text[0] == '\0') { /* the guest has a driver for it */
-            model = device_child_attribute(other->node, "model", "type");
-        }
-    }
-    nic.model = model.text[0] != '\0' ? model.text : "virtio";
-    nic.mac = nic.mac == NULL && cli_flag(c, "dry-run") ? "with a generated address" : nic.mac;
-    spec_append_nic(e->draft, &nic);
-    return device_edit_apply(e);
-}
-
-static int remove_nic(struct device_edit *e)
-{
-    const struct domain_device *nic = device_edit_find_nic(e, e->c->arg[1]);
-
-    if (nic == NULL) {
-        return e->rc;
-    }
-    xml_edit_remove(&e->text, nic->node);
-    return device_edit_apply(e);
-}
-
 /* ---- the commands ---- */
 
 static int run_disk_add(struct cli *c)
@@ -429,19 +371,8 @@ static int run_media_eject(struct cli *c)
     return device_edit_run(c, eject_medium);
 }
 
-static int run_nic_add(struct cli *c)
-{
-    return device_edit_run(c, add_nic);
-}
-
-static int run_nic_remove(struct cli *c)
-{
-    return device_edit_run(c, remove_nic);
-}
-
 const struct cli_handler cmd_vm_devices[] = {
     {"vm disk add", run_disk_add},       {"vm disk attach", run_disk_attach},
     {"vm disk remove", run_disk_remove}, {"vm media insert", run_media_insert},
-    {"vm media eject", run_media_eject}, {"vm nic add", run_nic_add},
-    {"vm nic remove", run_nic_remove},   {NULL, NULL},
+    {"vm media eject", run_media_eject}, {NULL, NULL},
 };

@@ -1,8 +1,8 @@
-/* vm_device_settings.c - `vm boot-order`, `vm disk limit` and `vm nic link`. */
+/* vm_device_settings.c - `vm boot-order` and `vm disk limit`. */
 #include <inttypes.h>
 #include <string.h>
 
-#include "domain/spec.h"
+#include "domain/nic.h"
 #include "domain/xml_read.h"
 #include "device_edit.h"
 #include "request/value.h"
@@ -39,12 +39,13 @@ static int find_boot_device(struct device_edit *e, const char *name, const xmlNo
 {
     const struct domain_disk *disk;
     const struct domain_device *nic;
+    struct err err = ERR_INIT;
 
     for (size_t i = 0; domain_disk(&e->d, name) == NULL && i < e->d.n_devices; i++) {
-        if (device_is_interface(&e->d.devices[i]) && device_nic_matches(&e->d.devices[i], name)) {
-            nic = device_edit_find_nic(e, name);
+        if (nic_matches(&e->d.devices[i], name)) {
+            nic = nic_find(&e->d, name, &err);
             *node = nic != NULL ? nic->node : NULL;
-            return e->rc;
+            return nic != NULL ? 0 : device_edit_fail(e, &err);
         }
     }
     disk = device_edit_find_drive(e, name);
@@ -143,22 +144,6 @@ static int set_disk_limits(struct device_edit *e)
     return device_edit_apply(e);
 }
 
-/* ---- the link state ---- */
-
-static int set_link_state(struct device_edit *e)
-{
-    const struct domain_device *nic = device_edit_find_nic(e, e->c->arg[1]);
-    const char *state = e->c->arg[2];
-
-    if (nic == NULL) {
-        return e->rc;
-    }
-    if (strcmp(state, "down") == 0 || xml_child(nic->node, "link", true) != NULL) {
-        set_child(e, nic->node, "link", new_element(e, "link", "state", state));
-    }
-    return device_edit_apply(e);
-}
-
 /* ---- the commands ---- */
 
 static int run_boot_order(struct cli *c)
@@ -178,14 +163,8 @@ static int run_disk_limit(struct cli *c)
     return rc;
 }
 
-static int run_nic_link(struct cli *c)
-{
-    return device_edit_run(c, set_link_state);
-}
-
 const struct cli_handler cmd_vm_device_settings[] = {
     {"vm boot-order", run_boot_order},
     {"vm disk limit", run_disk_limit},
-    {"vm nic link", run_nic_link},
     {NULL, NULL},
 };

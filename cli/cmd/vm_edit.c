@@ -44,13 +44,30 @@ int vm_edit_fetch(struct cli *c, struct json_object **vm)
     return query_get(c, "vm show", args, vm, what);
 }
 
-/* Like vm_edit_fetch(), but if the VM has changes pending for its next start, retries for up to 2 s
+/* For a change that clusterd makes. An owner may do that, but gets no domain XML. */
+static int fetch_vm_as_permitted(struct cli *c, struct json_object **vm)
+{
+    struct json_object *args = client_args("vm", c->arg[0], NULL);
+    struct err err = ERR_INIT;
+    int rc;
+
+    put_bool(args, "xml", true);
+    rc = client_call(c, "vm show", args, vm, &err);
+    if (rc == RC_DENIED) {
+        json_object_put(*vm);
+        rc = client_call(c, "vm show", client_args("vm", c->arg[0], NULL), vm, &err);
+    }
+    return rc != 0 ? cli_fail(c, &err, "cannot change VM '%.64s'", c->arg[0]) : 0;
+}
+
+/* Like fetch_vm_as_permitted(), but if the VM has changes pending for its next start, retries for up to 2 s
  * until the daemon also reports the XML for that start ("next_xml"). */
 static int fetch_vm_once_pending_xml_is_current(struct cli *c, struct json_object **vm)
 {
-    int rc = vm_edit_fetch(c, vm);
+    int rc = fetch_vm_as_permitted(c, vm);
 
-    for (int i = 0; i < SETTLE_TRIES && rc == 0 && !out_is_null(*vm, "next") && out_is_null(*vm, "next_xml");
+    for (int i = 0; i < SETTLE_TRIES && rc == 0 && !out_is_null(*vm, "next") && !out_is_null(*vm, "xml") &&
+                    out_is_null(*vm, "next_xml");
          i++) {
         client_pause(c, SETTLE_MS);
         json_object_put(*vm);
@@ -125,8 +142,12 @@ static void print_definition_changes(const char *name, struct json_object *vm_be
     struct domain_changes *all;
     struct domain a, b;
 
-    (void)compare_definitions(out_is_null(vm_before, "xml") ? "" : get_text(vm_before, "xml"),
-                              vm_edit_definition(vm_after), &a, &b, &all);
+    if (out_is_null(vm_before, "xml")) {
+        printf("%s: %s%s\n", name, next != NULL ? "pending until the next cold start: " : "changed",
+               next != NULL ? next : "");
+        return;
+    }
+    (void)compare_definitions(get_text(vm_before, "xml"), vm_edit_definition(vm_after), &a, &b, &all);
     for (unsigned i = 0; i < all->n; i++) {
         bool waits = change_is_listed(next, all->v[i].text, why) ||
                      (summary_is_shortened(next) && definitions_differ_by(vm_after, all->v[i].text));
@@ -194,6 +215,34 @@ static int report_edit_result(struct cli *c, struct json_object *vm_before, stru
         json_object_put(vm);
     }
     return rc;
+}
+
+int vm_edit_request(struct cli *c, struct json_object *args)
+{
+    AUTO_JSON struct json_object *request = args, *vm = NULL, *answer = NULL;
+    struct err err = ERR_INIT;
+    int rc = fetch_vm_as_permitted(c, &vm);
+
+    if (rc != 0) {
+        return rc;
+    }
+    if (definition_check_and_send(c, c->command->name, json_object_get(request), &answer, &err) != 0) {
+        return cli_fail_all(c, &err, answer, cli_format("cannot change VM '%.64s'", c->arg[0]).text);
+    }
+    return report_edit_result(c, vm, answer);
+}
+
+void vm_edit_print_plan(struct cli *c, struct json_object *plan)
+{
+    struct json_object *changes = out_get(plan, "planned");
+
+    if (output_document(c, plan, NULL)) {
+        return;
+    }
+    for (size_t i = 0; i < out_length(changes); i++) {
+        printf("%s: %s\n", c->arg[0], out_clean(text_at(changes, i)));
+    }
+    printf("%s: dry run; nothing was changed\n", c->arg[0]);
 }
 
 /* ---- vm set ---- */
@@ -268,7 +317,7 @@ static int run_change_vm_settings(struct cli *c)
     bool backs_up = backup_to != NULL && backup_to[0] == '/';
     struct err err = ERR_INIT;
     char what[128];
-    int rc = pairs == NULL ? RC_USAGE : resized ? vm_edit_fetch(c, &was) : 0;
+    int rc = pairs == NULL ? RC_USAGE : resized ? fetch_vm_as_permitted(c, &was) : 0;
 
     if (rc != 0) {
         return rc;
@@ -465,12 +514,7 @@ static int print_planned_changes(struct cli *c, struct json_object *vm, const ch
         append_text(list, all->v[i].text);
     }
     put_json(document, "planned", list);
-    if (!output_document(c, document, NULL)) {
-        for (size_t i = 0; i < out_length(list); i++) {
-            printf("%s: %s\n", c->arg[0], out_clean(text_at(list, i)));
-        }
-        printf("%s: dry run; nothing was changed\n", c->arg[0]);
-    }
+    vm_edit_print_plan(c, document);
     domain_fini(&a);
     domain_fini(&b);
     free(all);

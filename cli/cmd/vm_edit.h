@@ -13,5 +13,10 @@ const char *vm_edit_definition(struct json_object *vm);
 /* Replaces that definition, and reports when each change takes effect. With --dry-run, only lists the
  * changes. */
 int vm_edit_apply(struct cli *c, struct json_object *vm, const char *xml);
+/* Sends the command's own request, with which clusterd edits the definition, and reports likewise. Takes
+ * `args`. */
+int vm_edit_request(struct cli *c, struct json_object *args);
+/* Prints the changes of a dry run: {"planned": [TEXT…]}. */
+void vm_edit_print_plan(struct cli *c, struct json_object *plan);
 
 #endif

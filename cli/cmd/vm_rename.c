@@ -98,9 +98,9 @@ static int run_rename(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    rc = query_get(c, "role list", NULL, &roles, what.text);
-    if (rc != 0) {
-        return rc;
+    rc = client_call(c, "role list", NULL, &roles, &err);
+    if (rc != 0 && rc != RC_DENIED) { /* an owner sees no other roles */
+        return cli_fail(c, &err, "cannot %s", what.text);
     }
     if (out_is_null(vm, "replica") || strcmp(c->arg[0], c->arg[1]) == 0) {
         rc = send_rename(c, c->arg[1], false, &err);

@@ -40,6 +40,7 @@ dist_cockpit_DATA = \
 	cli/cockpit/preview.js \
 	cli/cockpit/problems.js \
 	cli/cockpit/progress.js \
+	cli/cockpit/quota.js \
 	cli/cockpit/refresh.js \
 	cli/cockpit/rights.js \
 	cli/cockpit/run_operations.js \

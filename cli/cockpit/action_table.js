@@ -4,7 +4,7 @@ import {
     networkSettings, newDisk, newInterface, newMedium, newVm, nodeSettings, otherVolumes, replicaSettings, roleSettings,
     targetNodes, vmBootOrder, vmName, vmSettings, volumeSettings, witnessPlaces, witnessZone,
 } from "./adjustments.js";
-import {mayCancel} from "./rights.js";
+import {may, mayCancel} from "./rights.js";
 import {live} from "./state.js";
 import {showUploads} from "./upload_area.js";
 
@@ -79,12 +79,13 @@ export const ACTIONS = {
             common: ["--order", "--limit"], adjust: networkSettings},
         {command: "network remove", label: "Remove", danger: true},
     ],
-    roles: [{command: "role add", label: "Add role", button: "Add", primary: true, common: ["--vms"]}],
+    roles: [{command: "role add", label: "Add role", button: "Add", primary: true, common: ["--group", "--vms"]}],
     role: [
-        {command: "role add", label: "Edit", button: "Save", fixed: {"--replace": [""]}, common: ["--vms"],
-            adjust: roleSettings},
+        {command: "role add", label: "Edit", button: "Save", fixed: {"--replace": [""]},
+            common: ["--group", "--vms"], adjust: roleSettings},
         {command: "role remove", label: "Remove", danger: true},
     ],
+    tokens: [],
     token: [{command: "token remove", label: "Revoke", danger: true}],
     vms: [
         {command: "vm create", label: "Create VM", button: "Create", primary: true, needs: ["1"],
@@ -118,11 +119,11 @@ export const ACTIONS = {
         {command: "vm edit", label: "Discard changes", title: "Discard pending changes of", button: "Discard",
             says: "Keep the VM as it runs now.", needs: ["--discard"], omit: ["--file"], can: (vm) => Boolean(vm.next)},
         {command: "vm clone", label: "Clone", common: ["--storage", "--address", "--start"], adjust: clonedVm,
-            omit: ["--idempotency-key"]},
+            omit: ["--idempotency-key"], can: () => may("admin", [])},
         {command: "vm rename", label: "Rename", adjust: vmName,
             can: (vm) => vm.state === "stopped" && vm.operation === null},
-        {command: "vm remove", label: "Remove", danger: true, common: ["--disks"],
-            can: isDown},
+        {command: "vm remove", label: "Remove", danger: true, common: ["--disks"], can: isDown,
+            adjust: () => ({"--disks": {initial: may("admin", []) ? "" : "yes"}})},
     ],
     notes: [{command: "vm set", label: "Edit notes", title: "Edit the notes of", button: "Save", adjust: vmSettings,
         says: "Everyone who can see the VM can read its notes and tags.", common: ["notes=", "tags="],
@@ -155,7 +156,7 @@ export const ACTIONS = {
         adjust: newInterface}],
     nic: [
         {command: "vm nic link", label: "Disconnect", fixed: {3: ["down"]}, says: "The guest sees an unplugged cable.",
-            can: (nic) => nic.isUp},
+            can: (nic) => nic.isUp !== false},
         {command: "vm nic link", label: "Connect", fixed: {3: ["up"]}, says: "Plug the virtual cable in again.",
             can: (nic) => !nic.isUp},
         {command: "vm nic remove", label: "Remove", danger: true},

@@ -12,14 +12,14 @@ import {live} from "./state.js";
 const OBJECTS = {vm: live.vms, node: live.nodes, operation: live.operations};
 
 /**
- * Returns the levels that an action needs. Returns undefined if no user can run its command now.
+ * Returns what an action needs. Returns undefined if no user can run its command now.
  * @param {Action} action
  */
-function levelsOf({command: name, needs = []}) {
+function needsOf({command: name, needs = []}) {
     const command = commands.get(name);
 
     return command && isAccepted(command)
-        ? [command, ...command.fields.filter(({id}) => needs.includes(id))].map(({level}) => level) : undefined;
+        ? [command, ...command.fields.filter(({id}) => needs.includes(id))] : undefined;
 }
 
 /**
@@ -55,7 +55,7 @@ export function offer(place, subject = {}, object = null) {
     function isPossible(action) {
         const command = commands.get(action.command), vms = command ? namedVms(command, subject.values || {}) : [];
 
-        return levelsOf(action)?.every((level) => may(level, vms)) && (action.can?.(object) ?? true);
+        return needsOf(action)?.every((need) => may(need, vms)) && (action.can?.(object) ?? true);
     }
 
     return group(subject.name, ACTIONS[place].filter(isPossible)
@@ -69,7 +69,7 @@ export function offer(place, subject = {}, object = null) {
  * @param {Action} action
  */
 function applicable(kind, names, action) {
-    const tests = levelsOf(action)?.map(permits);
+    const tests = needsOf(action)?.map(permits);
 
     return !tests ? [] : names.filter((name) => {
         const object = OBJECTS[kind].get(name), vm = kind === "vm" ? name : live.operations.get(name)?.vm;

@@ -3,6 +3,7 @@ import {call} from "./clusterctl.js";
 import {bootDevices, bootOrder} from "./domain_xml.js";
 import {size} from "./parts.js";
 import {nodeChoices, volumeChoices} from "./pickers.js";
+import {may, owned} from "./rights.js";
 import {live} from "./state.js";
 
 /** @typedef {[suffix: string, amount: number][]} Units */
@@ -27,7 +28,7 @@ function typed(amount, units) {
 const nameOf = ({values = {}}) => values[1][0];
 
 /** @param {Subject} subject */
-const showVm = (subject) => call("vm", "show", "--domain", "--", nameOf(subject));
+const showVm = (subject) => call("vm", "show", ...may("admin", []) ? ["--domain"] : [], "--", nameOf(subject));
 
 /** @param {Record<string, unknown>} settings @returns {Adjustments} */
 const currentSettings = (settings) =>
@@ -40,10 +41,10 @@ const tagsOf = (vms) => [...new Set(vms.flatMap((vm) => vm?.tags || []))].sort()
 
 /** @type {Adjust} the values for the VM's next start, which are those that `vm set` changes */
 export async function vmSettings(subject) {
-    const {settings, definition_settings: inDefinition} = await showVm(subject);
+    const {settings, definition_settings: inDefinition, memory_mib: mib, cpus} = await showVm(subject);
 
     return {
-        ...currentSettings({...settings, ...inDefinition}),
+        ...currentSettings({...settings, memory: typed(mib * 2 ** 20, RATE_UNITS), cpus, ...inDefinition}),
         "tags=": {current: settings.tags || "", suggested: tagsOf([...live.vms.values()])},
         "machine=": {offered: [{value: "cluster"}]},
     };
@@ -86,6 +87,9 @@ export const diskLimits = ({object: {bytesPerSecond, requestsPerSecond}}) => ({
 /** @param {string} network such as "bridge:br0" */
 const networkName = (network) => network.replace(/^bridge:/, "");
 
+/** @param {"templates"|"networks"|"volumes"} list @returns {Choice[]} what the user's roles of the level own include */
+const ownChoices = (list) => [...new Set(owned().flatMap((role) => role[list] || []))].map((value) => ({value}));
+
 async function resources() {
     const {templates, images, networks, network, volume} = await call("vm", "create", "--list");
 
@@ -105,6 +109,14 @@ async function resources() {
 
 /** @type {Adjust} */
 export async function newVm() {
+    if (!may("admin", [])) {
+        return {
+            1: {help: `It must match ${owned().flatMap((role) => role.vms).join(", ")}.`},
+            "--image": {label: "Template", help: null, offered: ownChoices("templates"), required: true},
+            "--network": {offered: [...ownChoices("networks"), {value: "none"}], example: "automatic"},
+            "--storage": {offered: ownChoices("volumes"), example: "automatic"},
+        };
+    }
     const {templates, networks, network, storage, picker} = await resources();
 
     return {
@@ -130,13 +142,17 @@ export async function importedVm() {
 }
 
 /** @type {Adjust} */
-export const newDisk = async () => ({"--image": (await resources()).picker("image")});
+export const newDisk = async () => (may("admin", []) ? {"--image": (await resources()).picker("image")}
+    : {2: {required: true}, "--storage": {offered: ownChoices("volumes"), example: "automatic"}});
 
 /** @type {Adjust} */
 export const newMedium = async () => ({2: (await resources()).picker("iso")});
 
 /** @type {Adjust} */
 export async function newInterface() {
+    if (!may("admin", [])) {
+        return {2: {offered: ownChoices("networks")}};
+    }
     const {networks, network} = await resources();
 
     return {2: {offered: networks, isOpen: true, initial: networks.find(({value}) => value === network)?.value}};
@@ -211,8 +227,15 @@ export const networkSettings = ({object: {subnet, roles, order, limit}}) => ({
 });
 
 /** @type {Adjust} */
-export const roleSettings = ({object: {group, level, vms}}) =>
-    ({"--group": {initial: group}, "--level": {initial: level}, "--vms": {initial: (vms || []).join()}});
+export const roleSettings = ({object: role}) => ({
+    "--group": {initial: role.group},
+    "--level": {initial: role.level},
+    ...Object.fromEntries(["vms", "templates", "networks", "volumes"]
+        .map((list) => [`--${list}`, {initial: (role[list] || []).join()}])),
+    "--memory": {initial: typed(role.memory, RATE_UNITS)},
+    "--cpus": {initial: String(role.cpus || "")},
+    "--disk": {initial: typed(role.disk, RATE_UNITS)},
+});
 
 /** @type {Adjust} */
 export const witnessPlaces = () => ({2: {offered: volumeChoices("directory"), isOpen: true}});

@@ -6,7 +6,7 @@ import {notice} from "./notice.js";
 import {place} from "./parts.js";
 import {byCause, worstSeverity} from "./problems.js";
 import {keepCurrent} from "./refresh.js";
-import {administrativeAccess, loadRights} from "./rights.js";
+import {administrativeAccess, isOnlyOwner, loadRights} from "./rights.js";
 import {search} from "./search.js";
 import {connect, live, watch} from "./state.js";
 import {availability} from "./view_availability.js";
@@ -26,6 +26,8 @@ import {volume} from "./view_volume.js";
 /** @type {View[]} */
 const views = [overview, vms, volumes, networks, rules, backups, replicas, alerts, updates, recoveries,
     availability, events, setup, vm, node, volume];
+const ownersViews = [overview, vms, events, vm];
+const permittedViews = () => (isOnlyOwner() ? ownersViews : views);
 
 const page = /** @type {HTMLElement} */ (document.getElementById("page"));
 const name = element("h1", {}, "Cluster");
@@ -44,7 +46,7 @@ let here = "", knowsRights = false;
  */
 function navigate(again = false) {
     const path = cockpit.location.path, [first = "", ...rest] = path;
-    const view = views.find((v) => v.path === first) || overview, current = place(view.parent ?? view.path);
+    const view = permittedViews().find((v) => v.path === first) || overview, current = place(view.parent ?? view.path);
 
     if (!live.cluster || !knowsRights || (shown && here === place(...path) && !again)) {
         return;
@@ -67,6 +69,7 @@ async function learnRights() {
     const [hasChanged] = await Promise.all([loadRights(), loadCommands().catch(() => {})]);
 
     knowsRights = true;
+    tabs.forEach((tab) => (tab.hidden = !permittedViews().some((view) => place(view.path) === tab.hash)));
     tools.update();
     navigate(hasChanged);
 }

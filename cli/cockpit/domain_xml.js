@@ -3,7 +3,7 @@
 
 /** @typedef {{target: string, isDrive: boolean, isReadOnly: boolean, bus: string, source: string,
     bytesPerSecond?: number, requestsPerSecond?: number, usage?: DiskUsage}} Disk */
-/** @typedef {{mac: string, model: string, network: string, isUp: boolean}} Nic */
+/** @typedef {{mac: string, model: string, network: string, isUp: boolean|null}} Nic isUp is null if unknown */
 
 /** The devices that <os><boot dev> stands for. */
 const BOOT_TYPES = new Map([["hd", "disk:not([device=cdrom], [device=floppy])"], ["cdrom", "disk[device=cdrom]"],
@@ -57,7 +57,8 @@ export function nicsOf(vm) {
         network: [nic.getAttribute("type"), attribute(nic, "source", "network", "bridge", "dev")]
             .filter(Boolean).join(":"),
         isUp: attribute(nic, "link", "state") !== "down",
-    })) || vm.networks.map((network) => ({mac: "", model: "", network, isUp: true}));
+    })) || vm.networks.map((network, i) =>
+        ({mac: vm.macs?.length === vm.networks.length ? vm.macs[i] : "", model: "", network, isUp: null}));
 }
 
 /** @param {VmDetails} vm @returns {Choice[]} by the names that `vm boot-order` takes */

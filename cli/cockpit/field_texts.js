@@ -44,7 +44,8 @@ export const FIELD_TEXTS = {
     "drill": {"1": ["Nodes"], "--at": ["Start at", "Such as Sat 22:00.", "now"]},
     "quorum witness": {"2": ["Location", "A volume, or the path of a LUN."]},
     "network add": {"--role": ["Roles"], "--limit": ["Bandwidth limit", "For all migrations, such as 500M."]},
-    "role add": {"--vms": ["VMs", "With the level operate: patterns such as web*,db1.", "all"]},
+    "role add": {"--vms": ["VMs", "With the level operate or own: patterns such as web*,db1.", "all"],
+        "--memory": ["Memory quota"], "--cpus": ["vCPU quota"], "--disk": ["Disk quota"]},
     "fence add": {
         "--agent": ["Fence agent", "", "fence_ipmilan"],
         "--nodes": ["Fenced nodes"],

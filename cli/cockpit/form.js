@@ -6,7 +6,7 @@ import {helpInForm, inTermsOfForm} from "./field_errors.js";
 import {FIELD_TEXTS} from "./field_texts.js";
 import {imagePicker} from "./image_picker.js";
 import {choicesFor} from "./pickers.js";
-import {may} from "./rights.js";
+import {may, owned} from "./rights.js";
 
 const SHORT_HELP_MAX = 40, SHORT_EXAMPLE_MAX = 20;
 const NEVER_SHOWN = ["--dry-run", "--all", "--tag"];
@@ -119,8 +119,8 @@ function adjustedFields(command, {needs = []}, adjustments) {
 export async function buildForm(command, action, fixed, adjustments) {
     const {common = [], omit = []} = action, vms = namedVms(command, fixed);
     const all = adjustedFields(command, action, adjustments);
-    const fields = all.filter(({id, level}) => !fixed[id] && ![...NEVER_SHOWN, ...omit].includes(id) &&
-        (vms.length === 0 || may(level, vms)));
+    const fields = all.filter((field) => !fixed[field.id] && ![...NEVER_SHOWN, ...omit].includes(field.id) &&
+        (may(field, vms) || (vms.length === 0 && !(command.own && owned()[0]))));
     const first = [...fields.filter((f) => f.required && !common.includes(f.id)),
         ...common.flatMap((id) => fields.filter((f) => f.id === id))];
     const blank = Object.fromEntries(fields.map(({id}) => [id, []]));

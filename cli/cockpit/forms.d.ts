@@ -39,11 +39,16 @@ interface Control {
     close?(): void;
 }
 
-interface Command {
+/** The lowest level that may use a command or argument, and whether the level own may use it too. */
+interface Need {
+    level: Level;
+    own?: boolean;
+}
+
+interface Command extends Need {
     name: string;
     summary: string;
     details: string | null;
-    level: Level;
     fields: Field[];
 }
 

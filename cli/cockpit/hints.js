@@ -35,7 +35,7 @@ function commandButton({line, command, values}, hint) {
         says: hint === line ? undefined : capitalized(hint), slow: command.name === "update",
     };
 
-    return !isAccepted(command) || ![command, ...used].every(({level}) => may(level, vms)) ? element("code", {}, line)
+    return !isAccepted(command) || ![command, ...used].every((need) => may(need, vms)) ? element("code", {}, line)
         : element("button", {type: "button", class: "command", "data-key": line, onclick: () => perform(action)}, line);
 }
 

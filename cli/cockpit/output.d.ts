@@ -62,6 +62,7 @@ interface Argument {
     many: boolean;
     required: boolean;
     level: Level;
+    own: boolean;
     /** What a KEY=VALUE argument accepts. */
     keys?: ArgumentKey[];
 }
@@ -72,6 +73,7 @@ interface ArgumentKey {
     choices: string[] | null;
     default: string | null;
     help: string;
+    own: boolean;
 }
 
 interface Availability {
@@ -404,6 +406,8 @@ interface CommandDescription {
     summary: string;
     details: string | null;
     level: Level;
+    /** The level own may use it too. */
+    own: boolean;
     arguments: Argument[];
 }
 
@@ -685,9 +689,22 @@ interface Forecast {
 type ForecastOutcome = "keep" | "stop" | "pause" | "reset" | "restart" | "takeover" | "down";
 
 interface Grant {
-    level: Level;
+    level: "view" | "operate" | "admin" | "own";
     /** Patterns, or null for all VMs. */
     vms: string[] | null;
+    /** Only the level own has these and the following. */
+    templates?: string[] | null;
+    /** Only the level own has these and the following. */
+    networks?: string[] | null;
+    /** Only the level own has these and the following. */
+    volumes?: string[] | null;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    memory?: number;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    cpus?: number;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    disk?: number;
+    used?: QuotaUse;
     /** Null for root and the group clusterd. */
     role: string | null;
 }
@@ -1349,6 +1366,12 @@ interface QuorumMember {
     keeps_vms: boolean;
 }
 
+interface QuotaUse {
+    memory: number;
+    cpus: number;
+    disk: number;
+}
+
 /** The replica that this site holds of another site's VM. */
 interface ReceivedReplica {
     vm: string;
@@ -1587,16 +1610,43 @@ interface Restored {
 }
 
 interface Rights {
-    level: Level;
+    level: "view" | "operate" | "admin" | "own";
     /** Patterns, or null for all VMs. */
     vms: string[] | null;
+    /** Only the level own has these and the following. */
+    templates?: string[] | null;
+    /** Only the level own has these and the following. */
+    networks?: string[] | null;
+    /** Only the level own has these and the following. */
+    volumes?: string[] | null;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    memory?: number;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    cpus?: number;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    disk?: number;
+    used?: QuotaUse;
 }
 
 interface Role {
-    level: Level;
+    level: "view" | "operate" | "admin" | "own";
     /** Patterns, or null for all VMs. */
     vms: string[] | null;
+    /** Only the level own has these and the following. */
+    templates?: string[] | null;
+    /** Only the level own has these and the following. */
+    networks?: string[] | null;
+    /** Only the level own has these and the following. */
+    volumes?: string[] | null;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    memory?: number;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    cpus?: number;
+    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    disk?: number;
+    used?: QuotaUse;
     name: string;
+    /** Empty if only tokens have the role. */
     group: string;
 }
 

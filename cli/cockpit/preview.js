@@ -4,6 +4,7 @@ import {wordsOf} from "./commands.js";
 import {element} from "./dom.js";
 import {hint, trouble} from "./hints.js";
 import {counted, state} from "./parts.js";
+import {isOnlyOwner} from "./rights.js";
 import {live} from "./state.js";
 import {terminal} from "./terminal.js";
 
@@ -77,7 +78,8 @@ export function hasDryRun(command, values) {
     const option = command.fields.find((field) => field.id === "--dry-run");
     const needed = /^with (--[\w-]+):/.exec(option?.help || "");
 
-    return option !== undefined && (!needed || values[needed[1]]?.length > 0);
+    return option !== undefined && (option.own || !isOnlyOwner()) &&
+        (!needed || values[needed[1]]?.length > 0);
 }
 
 /**

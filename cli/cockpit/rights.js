@@ -6,7 +6,7 @@ const LEVELS = ["view", "operate", "admin"];
 
 export const administrativeAccess = cockpit.permission({admin: true});
 
-/** @type {{level: Level, vms: string[]|null}[]} */
+/** @type {Rights[]} */
 let grants = [];
 let user = "";
 
@@ -34,25 +34,33 @@ function matcher(pattern) {
     return new RegExp(`^${pattern.replace(/[^\w*?]/g, "\\$&").replace(/\*+/g, ".*").replace(/\?/g, ".")}$`);
 }
 
+/** Returns the user's roles that have the level own. */
+export const owned = () => grants.filter(({level}) => level === "own");
+
+/** Whether the user sees only the VMs of those roles, and little else of the cluster. */
+export const isOnlyOwner = () => grants.length > 0 && owned().length === grants.length;
+
 /**
- * Returns a test of whether the user has this level for a VM. Without a VM, it tests for the whole cluster.
- * @param {Level} level
+ * Returns a test of whether the user may use a command or argument for a VM. Without a VM, it tests for the whole
+ * cluster.
+ * @param {Need} need
  * @returns {(vm?: string|null) => boolean}
  */
-export function permits(level) {
-    const enough = grants.filter((grant) => LEVELS.indexOf(grant.level) >= LEVELS.indexOf(level));
+export function permits({level, own}) {
+    const enough = grants.filter((grant) =>
+        (grant.level === "own" ? own : LEVELS.indexOf(grant.level) >= LEVELS.indexOf(level)));
     const patterns = enough.flatMap((grant) => grant.vms || []).map(matcher);
-    const everywhere = enough.some((grant) => !grant.vms || level === "view");
+    const everywhere = enough.some((grant) => !grant.vms || (level === "view" && grant.level !== "own"));
 
-    return (vm) => everywhere || patterns.some((pattern) => Boolean(vm) && pattern.test(vm || ""));
+    return (vm) => everywhere || (vm ? patterns.some((pattern) => pattern.test(vm)) : Boolean(own && owned()[0]));
 }
 
 /**
- * @param {Level} level
+ * @param {Level|Need} need
  * @param {string[]} vms
  */
-export function may(level, vms) {
-    const test = permits(level);
+export function may(need, vms) {
+    const test = permits(typeof need === "string" ? {level: need} : need);
 
     return vms.length === 0 ? test() : vms.every((vm) => test(vm));
 }
@@ -63,7 +71,8 @@ export function may(level, vms) {
  */
 export const isAccepted = ({name, level}) => hasQuorum() || level === "view" || name === "quorum force";
 
-/** @param {Operation} op may be cancelled by an administrator, or by the operator who began it for a VM */
+/** @param {Operation} op may be cancelled by an administrator, or by the operator or owner who began it for a VM */
 export function mayCancel({vm, by}) {
-    return may("admin", []) || (vm !== null && by?.replace(/@[^@]*$/, "") === user && may("operate", [vm]));
+    return may("admin", []) ||
+        (vm !== null && by?.replace(/@[^@]*$/, "") === user && may({level: "operate", own: true}, [vm]));
 }

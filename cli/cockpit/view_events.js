@@ -6,6 +6,7 @@ import {trouble} from "./hints.js";
 import {gently} from "./moments.js";
 import {counted} from "./parts.js";
 import {keepCurrent} from "./refresh.js";
+import {isOnlyOwner} from "./rights.js";
 import {live} from "./state.js";
 import {finishedOperations, groupIntoTasks, taskList} from "./tasks.js";
 
@@ -140,7 +141,8 @@ export const events = {
         root.append(
             element("h2", {class: "aloud"}, "Events"),
             element("form", {class: "filter", role: "search", onsubmit: (e) => e.preventDefault()},
-                field("Search", search), field("Period", since), field("Node", node), field("VM", vm),
+                field("Search", search), field("Period", since), !isOnlyOwner() && field("Node", node),
+                field("VM", vm),
                 field("Show", detail),
                 element("datalist", {id: "vm-names"},
                     ...[...live.vms.keys()].slice(0, 1000).map((value) => element("option", {value})))),

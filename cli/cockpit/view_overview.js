@@ -7,6 +7,8 @@ import {combined} from "./listing.js";
 import {counted, link, place, shownState, size, state} from "./parts.js";
 import {picture} from "./picture.js";
 import {problems} from "./problems.js";
+import {ownQuotas} from "./quota.js";
+import {isOnlyOwner} from "./rights.js";
 import {everything, hasQuorum, live} from "./state.js";
 
 const OPERATIONS = 20; /* the maximum number of operations shown */
@@ -112,7 +114,7 @@ export const overview = {
     title: "Overview",
     listed: true,
     show(root) {
-        const wrong = problems(), nodes = picture(), outlook = forecasts();
+        const wrong = problems(), nodes = picture(), outlook = isOnlyOwner() ? ownQuotas() : forecasts();
         const calm = element("p", {class: "calm"}), quorum = element("p", {class: "votes"});
         const room = element("p"), advice = element("div");
         const summary = element("p", {class: "counts"}), todo = element("section", {class: "next"});
@@ -148,7 +150,7 @@ export const overview = {
                 summary.replaceChildren(...live.vms.size ? ["VMs:", ...counts()] : []);
             }
             if (change.vms.size || change.problems || change.volumes.size) {
-                todo.replaceChildren(...next());
+                todo.replaceChildren(...isOnlyOwner() ? [] : next());
                 todo.hidden = !todo.hasChildNodes();
             }
             if (change.operations.size || change.cluster) {

@@ -5,6 +5,7 @@ import {element} from "./dom.js";
 import {listing, tab} from "./listing.js";
 import {when} from "./moments.js";
 import {counted, link, links, remark, size, state, stateOf} from "./parts.js";
+import {quotaText} from "./quota.js";
 import {live} from "./state.js";
 
 const ROWS = 64, NAMES_MAX = 3;
@@ -86,14 +87,15 @@ const networks = () => listing(/** @type {Listing<Network>} */ ({
 
 const roles = () => listing(/** @type {Listing<Role>} */ ({
     title: "Roles", place: "roles", rows: ROWS,
-    empty: "There are no roles. A role lets the members of a group view, operate or administer the cluster.",
+    empty: "There are no roles. A role lets the members of a group view, operate or own VMs, or do everything.",
     load: async () => (await call("role", "list")).roles,
     key: (role) => role.name,
     columns: {
         Name: (role) => role.name,
-        Group: (role) => role.group,
+        Group: (role) => role.group || "-",
         Level: (role) => role.level,
         VMs: ({vms}) => vms?.join(", ") || "all",
+        Quotas: quotaText,
     },
     buttons: (role) => offer("role", named("role", role.name), role),
 }));

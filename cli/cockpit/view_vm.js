@@ -17,14 +17,15 @@ import {summary} from "./vm_summary.js";
 
 /** @typedef {() => Promise<VmDetails>} Details */
 
-/** @type {{path: string, title: string, level?: Level, parts: (name: string, details: Details) => Part[]}[]} */
+/** @type {{path: string, title: string, need?: Need, parts: (name: string, details: Details) => Part[]}[]} */
 const TABS = [
     {path: "", title: "Summary", parts: (name, details) => [summary(name, details)]},
     {path: "hardware", title: "Hardware",
         parts: (name, details) => [sizeCard(name, details), diskCard(name, details), nicCard(name, details),
             ...may("admin", []) ? [bootCard(name, details)] : []]},
-    {path: "snapshots", title: "Snapshots", level: "operate", parts: (name) => [snapshotCard(name)]},
-    {path: "backups", title: "Backups", parts: (name, details) => [backupCard(name, details)]},
+    {path: "snapshots", title: "Snapshots", need: {level: "operate", own: true},
+        parts: (name) => [snapshotCard(name)]},
+    {path: "backups", title: "Backups", need: {level: "view"}, parts: (name, details) => [backupCard(name, details)]},
     {path: "load", title: "Load", parts: (name) => [loadCharts("vm", name)]},
     {path: "events", title: "Events", parts: (name) => [story("vm", name)]},
 ];
@@ -32,7 +33,7 @@ const TABS = [
 export const vm = objectView("vm", "VM", vms, (root, name, [path = ""]) => {
     const tools = toolbar(() => actions("vm", name)), wrong = problems((p) => p.about === name);
     const details = shared(() => call("vm", "show", ...may("admin", []) ? ["--domain"] : [], "--", name));
-    const tabs = TABS.filter(({level}) => !level || may(level, [name]));
+    const tabs = TABS.filter(({need}) => !need || may(need, [name]));
     const current = tabs.find((tab) => tab.path === path) || tabs[0], parts = current.parts(name, details);
 
     root.append(heading("VM", name, tools.element), wrong.element,

@@ -2,6 +2,7 @@
 import {offer, toolbar} from "./actions.js";
 import {element} from "./dom.js";
 import {combined} from "./listing.js";
+import {ownQuotas} from "./quota.js";
 import {everything} from "./state.js";
 import {unfiltered, vmTable} from "./vm_table.js";
 
@@ -19,11 +20,11 @@ export const vms = {
         if (state) {
             Object.assign(asked, {state, text: ""});
         }
-        const table = vmTable(root, asked), tools = toolbar(() => offer("vms"));
+        const table = vmTable(root, asked), tools = toolbar(() => offer("vms")), quotas = ownQuotas();
 
         root.firstElementChild?.prepend(
-            element("div", {class: "title"}, element("h2", {}, "Virtual machines"), tools.element));
+            element("div", {class: "title"}, element("h2", {}, "Virtual machines"), tools.element), quotas.element);
         table.update(everything());
-        return combined(table, tools);
+        return combined(table, tools, quotas);
     },
 };

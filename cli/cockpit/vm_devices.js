@@ -61,7 +61,7 @@ export function nicCard(name, details) {
         empty: "The VM has no network interfaces.",
         load: async () => nicsOf(await details()),
         key: (nic) => nic.mac || nic.network,
-        columns: !may("admin", []) ? {Network: (nic) => nic.network} : {
+        columns: !may("admin", []) ? {Network: (nic) => nic.network, "MAC address": (nic) => nic.mac || "-"} : {
             Network: (nic) => nic.network, "MAC address": (nic) => nic.mac || "-", Model: (nic) => nic.model || "-",
             Link: (nic) => (nic.isUp ? "connected" : "disconnected"),
         },

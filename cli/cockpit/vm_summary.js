@@ -74,8 +74,8 @@ function usage(vm, more, load) {
 async function loadForecast(vm) {
     const node = live.nodes.get(vm?.node || "");
 
-    return node && ["online", "unknown"].includes(node.state) ? call("explain", "node", "--if-lost", "--", node.name)
-        : null;
+    return node && ["online", "unknown"].includes(node.state) && may("view", [])
+        ? call("explain", "node", "--if-lost", "--", node.name) : null;
 }
 
 /**
@@ -109,7 +109,8 @@ function protection(vm, more, loss) {
  * @returns {Part}
  */
 function consoleCard(name) {
-    const content = element("div"), section = card("Console", null, content), isAllowed = may("operate", [name]);
+    const content = element("div"), section = card("Console", null, content);
+    const isAllowed = may({level: "operate", own: true}, [name]);
     /** @type {ReturnType<typeof consoleView>|null} */
     let view = null;
 

@@ -390,8 +390,9 @@ static void role_add(struct changes *d, const char *name, struct json_object *r,
     struct json_object *args = diff_with_fields(client_args("role", name, NULL), &role_type, "role add", r);
 
     put_bool(args, "replace", replace);
-    say(add_or_replace(d, replace, "role", name, "role add", args), "%s on %s for group %s",
-        out_text(r, "level"), out_is_null(r, "vms") ? "all VMs" : out_text(r, "vms"), out_text(r, "group"));
+    say(add_or_replace(d, replace, "role", name, "role add", args), "%s on %s for %s", out_text(r, "level"),
+        out_is_null(r, "vms") ? "all VMs" : out_text(r, "vms"),
+        out_is_null(r, "group") ? "its tokens" : cli_format("group %s", out_text(r, "group")).text);
 }
 
 /* ---- VMs ---- */

@@ -162,7 +162,8 @@ static bool is_default(const struct field *f, const char *text)
     if (f->arg.type == ARG_WORD && !f->arg.many && f->storage != STORED_TEXT) {
         return choices_parse(f->arg.choices, text) == 1; /* the first choice */
     }
-    return field_is_number(f) ? strcmp(text, "0") == 0 : f->arg.type == ARG_WORD && text[0] == '\0';
+    return field_is_number(f) ? strcmp(text, "0") == 0
+                              : (f->arg.type == ARG_WORD || f->min > 0) && text[0] == '\0';
 }
 
 void config_put_value(struct json_object *o, const struct field *f, const char *text)

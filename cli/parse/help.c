@@ -1,5 +1,6 @@
 /* help.c - generates help and usage texts from the command table. */
 #include "cli.h"
+#include "commands/owner.h"
 #include "core/options.h"
 
 #include <assert.h>
@@ -86,6 +87,11 @@ static bool option_needs_root(const struct command *m, const struct command_arg 
     return a->root;
 }
 
+static bool option_excludes_owner(const struct command *m, const struct command_arg *a)
+{
+    return !command_allows_owner(m, a);
+}
+
 /* Appends, for example, "; admin for --force, --keep". */
 static void append_options_needing(const struct command *m, const char *what,
                                    bool (*needs)(const struct command *m, const struct command_arg *a),
@@ -109,6 +115,11 @@ void help_level(const struct command *m, char *out, size_t size)
     append_options_needing(m, "; admin for", option_needs_higher_level, out, size);
     append_options_needing(m, "; root for", option_needs_root, out, size);
     append_format(out, size, ".");
+    if (command_allows_owner(m, NULL)) {
+        append_format(out, size, " Also own");
+        append_options_needing(m, ", without", option_excludes_owner, out, size);
+        append_format(out, size, ".");
+    }
 }
 
 /* Prints the first paragraph of `text`, word-wrapped. The cursor is at `current_column`, and further lines

@@ -196,7 +196,7 @@ char *recoveries_fetch_latest_summary(struct cli *c, const char *node, const cha
     int rc;
     struct json_object *document =
         search_recoveries(c, &(struct search_request){0, node, vm, 1, PAGES_LATELY, true}, &rc);
-    char *line = recoveries_format_latest_summary(document, vm);
+    char *line = document != NULL ? recoveries_format_latest_summary(document, vm) : NULL;
 
     json_object_put(document);
     return line;

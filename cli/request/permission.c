@@ -1,9 +1,16 @@
 #include "permission.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "client.h"
+#include "common/ipc.h"
 #include "output/output.h"
+
+bool permission_is_unlimited(void)
+{
+    return geteuid() == 0 && getenv(IPC_TOKEN_VARIABLE) == NULL;
+}
 
 int permission_require_root(struct cli *c, const char *what)
 {
@@ -35,7 +42,7 @@ int permission_check_vms(struct cli *c, struct json_object *names, bool chooses_
     struct json_object *args;
     struct err err = ERR_INIT;
 
-    if (geteuid() == 0 || out_length(names) < 2) {
+    if (permission_is_unlimited() || out_length(names) < 2) {
         return 0;
     }
     args = json_object_new_object();

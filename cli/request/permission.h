@@ -4,6 +4,9 @@
 
 #include "cli.h"
 
+/* Whether clusterd will take this process for root, which a token prevents. */
+bool permission_is_unlimited(void);
+
 /* Each returns 0, or the code of the printed error. */
 
 /* Requires root for `what`, such as "--to-site". */

@@ -135,7 +135,7 @@ static int choose_default_network(const struct new_disks *n, char out[NEW_VM_NET
         "cannot choose a network for VM '%s', because this host has no bridge or several", vm_name(n));
 }
 
-static int find_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE])
+int new_vm_find_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE])
 {
     static const struct {
         const char *prefix;
@@ -179,7 +179,7 @@ int new_vm_check_network(struct cli *c, const char *network)
 
 int new_vm_choose_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE])
 {
-    int rc = find_network(n, given, out);
+    int rc = new_vm_find_network(n, given, out);
 
     return rc != 0 || out[0] == '\0' ? rc : new_vm_check_network(n->c, out);
 }

@@ -20,6 +20,8 @@ int new_vm_check_name(struct cli *c, const char *name);
 /* Writes "bridge:NAME" or "network:NAME" for the operator's NAME, which can also have that form already. For
  * NULL, chooses the network that most VMs use, or else this host's only bridge. For "none", writes "". */
 int new_vm_choose_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE]);
+/* The same without new_vm_check_network(). */
+int new_vm_find_network(const struct new_disks *n, const char *given, char out[NEW_VM_NETWORK_SIZE]);
 /* Refuses a network that the cluster would refuse only after the disks have been copied. */
 int new_vm_check_network(struct cli *c, const char *network);
 /* `place` is clusterd's answer to `disks target`, or NULL. The first lists this host's bridges and the

@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libcommands.a
 libcommands_a_SOURCES = \
 	clusterd/commands/commands.c clusterd/commands/commands.h \
+	clusterd/commands/owner.h \
 	clusterd/commands/table.c clusterd/commands/table.h \
 	clusterd/commands/table_monitoring.c \
 	clusterd/commands/table_node.c \

@@ -18,6 +18,7 @@ extern const struct command ops_commands[];
 extern const struct command validate_commands[];
 
 /* table_vm.c */
+#define NIC_MODELS "virtio|e1000e|e1000|rtl8139|vmxnet3"
 extern const struct command vm_commands[];
 extern const struct command rule_commands[];
 extern const struct command load_commands[];

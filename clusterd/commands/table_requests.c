@@ -1,5 +1,5 @@
 /* table_requests.c - the requests to clusterd that are not commands of clusterctl. */
-#include "commands/commands.h"
+#include "commands/table.h"
 
 /* clang-format off */
 
@@ -37,6 +37,12 @@ const struct command command_requests[] = {
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "vm set plan", /* vm set --dry-run */
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}, {.key = "set", .type = ARG_SETTINGS}}},
+    {.name = "vm nic plan", /* the dry run of `vm nic ACTION` */
+     .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST},
+             {.key = "action", .type = ARG_WORD, .choices = "add|link|remove", .needed = IN_REQUEST},
+             {.key = "network", .type = ARG_TEXT}, {.key = "model", .type = ARG_WORD, .choices = NIC_MODELS},
+             {.key = "mac", .type = ARG_TEXT}, {.key = "force"}, {.key = "interface", .type = ARG_TEXT},
+             {.key = "state", .type = ARG_WORD, .choices = "up|down"}}},
     {.name = "vm discard", /* vm edit --discard */
      .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}, {.key = "check", .type = ARG_FLAG}}},
     {.name = "vm definitions", .arg = {{.key = "from", .type = ARG_NAME}}}, /* see service/serve_config.h */

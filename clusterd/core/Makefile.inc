@@ -191,6 +191,8 @@ libcore_a_SOURCES = \
 	clusterd/core/state_account.c \
 	clusterd/core/state_edit.c clusterd/core/state_edit.h \
 	clusterd/core/state_find.c \
+	clusterd/core/quota.c \
+	clusterd/core/quota.h \
 	clusterd/core/role.c \
 	clusterd/core/role.h \
 	clusterd/core/token.c clusterd/core/token.h \

@@ -324,8 +324,7 @@
     X(EV_GUEST_FAILURE, "guest-failure", 'F', 11)                                                            \
     /* G4: node; it changes nothing, and confirms that node's state (shell/consensus/barrier.h) */           \
     X(EV_BARRIER, "read-barrier", 'F', 11)                                                                   \
-    /* node, subject; index = applied when the measurement began; kv snapshots, disk = TARGET=MIB for each   \
-     */                                                                                                      \
+    /* node, subject; index = applied when it began; num = quota_hash_disks(); kv disk_bytes snapshots */    \
     X(EV_VM_SIZE, "vm-size", 'F', 11)                                                                        \
     /* G5: subject; id = the operation that `before` is called for, num = enum hook_work */                  \
     X(EV_HOOK_CALL, "hook-call", 'D', 11)                                                                    \

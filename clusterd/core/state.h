@@ -777,9 +777,8 @@ struct resources {
 struct vm_size {
     uint64_t disk_mib; /* the virtual size of its disks; an estimate until a node has measured it */
     uint32_t snapshots;
-    uint64_t measured;     /* a hash of the disks that were measured; 0: they have changed since */
-    uint64_t changed;      /* measurements that began before this entry are out of date */
-    char disks[TEXT_SIZE]; /* in MiB, as many as fit: "vda=20480,vdb=1024" */
+    uint64_t measured; /* a hash of the disks that were measured; 0: they have changed since */
+    uint64_t changed;  /* measurements that began before this entry are out of date */
 };
 
 /* D10: a VM that was removed may be added again with older disks. */

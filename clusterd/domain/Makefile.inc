@@ -32,6 +32,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/machine.c clusterd/domain/machine.h \
 	clusterd/domain/needs.c clusterd/domain/needs.h \
 	clusterd/domain/number_set.c clusterd/domain/number_set.h \
+	clusterd/domain/nic.c clusterd/domain/nic.h \
 	clusterd/domain/per_host.c clusterd/domain/per_host.h \
 	clusterd/domain/qemu_disks.c clusterd/domain/qemu_disks.h \
 	clusterd/domain/read.c \

@@ -3,6 +3,7 @@ noinst_LIBRARIES += libservice.a
 libservice_a_SOURCES = \
 	clusterd/service/access.c clusterd/service/access.h clusterd/service/access_vms.c \
 	clusterd/service/address.c clusterd/service/address.h \
+	clusterd/service/access_owner.c \
 	clusterd/service/access_power.c \
 	clusterd/service/caller.c clusterd/service/caller.h \
 	clusterd/service/definition_check.c clusterd/service/definition_check.h \
@@ -41,6 +42,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_node.c \
 	clusterd/service/serve_ops.c \
 	clusterd/service/serve_plan.c \
+	clusterd/service/serve_nic.c clusterd/service/serve_vm_edit.h \
 	clusterd/service/serve_role.c \
 	clusterd/service/serve_token.c \
 	clusterd/service/serve_replace.c \
@@ -66,6 +68,7 @@ libservice_a_SOURCES = \
 	clusterd/service/view_network.c clusterd/service/view_network.h \
 	clusterd/service/view_object.c clusterd/service/view_state.c clusterd/service/view_state.h \
 	clusterd/service/view_op.c \
+	clusterd/service/view_owner.c clusterd/service/sight.c clusterd/service/sight.h \
 	clusterd/service/view_problem.c \
 	clusterd/service/view_problem_luns.c \
 	clusterd/service/view_problem_node.c \

@@ -1,6 +1,5 @@
 #include "service/access.h"
 
-#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,24 +10,21 @@ void access_get_user(const struct call *c, char name[LOGIN_SIZE])
     login_get_requester(c->ctx->by, strlen(c->ctx->by), name);
 }
 
-enum access_level access_level_of_role(const struct role *r)
+bool access_is_requester(const struct call *c, const char *by)
 {
-    return r->level == ROLE_LEVEL_ADMIN     ? ACCESS_ADMIN
-           : r->level == ROLE_LEVEL_OPERATE ? ACCESS_OPERATE
-                                            : ACCESS_VIEW;
+    char user[LOGIN_SIZE], requester[LOGIN_SIZE];
+
+    access_get_user(c, user);
+    login_get_requester(by, strlen(by), requester);
+    return strcmp(user, requester) == 0;
 }
 
-/* Only a pattern such as "*" matches ACCESS_ALL_VMS. */
-static bool role_covers_vm(const struct role *r, const char *vm)
+/* The level own is not in this order. It counts as operate only for the power of its VMs. */
+static enum access_level access_level_of_role(const struct role *r)
 {
-    char pattern[NAME_SIZE];
-
-    for (const char *at = r->vms; list_next(&at, pattern);) {
-        if (fnmatch(pattern, vm, 0) == 0) {
-            return true;
-        }
-    }
-    return r->vms[0] == '\0';
+    return r->level == ROLE_LEVEL_ADMIN  ? ACCESS_ADMIN
+           : r->level == ROLE_LEVEL_VIEW ? ACCESS_VIEW
+                                         : ACCESS_OPERATE;
 }
 
 bool access_role_allows(const struct role *r, enum access_level level, const char *vm)
@@ -47,7 +43,10 @@ bool access_allows(const struct call *c, enum access_level level, const char *vm
         return false;
     }
     for (unsigned i = 0; i < s->roles; i++) {
-        if (caller_has_role(c, s->role[i]) && access_role_allows(s->role[i], level, vm)) {
+        const bool counts =
+            s->role[i]->level != ROLE_LEVEL_OWN || (caller_has_only_power(c) && level == ACCESS_OPERATE);
+
+        if (counts && caller_has_role(c, s->role[i]) && access_role_allows(s->role[i], level, vm)) {
             return true;
         }
     }
@@ -63,7 +62,8 @@ static void suggest_role(struct call *c, enum access_level level, const char *vm
     for (unsigned i = 0; i < s->roles; i++) {
         const struct role *r = s->role[i];
 
-        if (access_level_of_role(r) == level && access_role_allows(r, level, vm)) {
+        if (r->level != ROLE_LEVEL_OWN && r->group[0] != '\0' && access_level_of_role(r) == level &&
+            access_role_allows(r, level, vm)) {
             err_hint(c->err, "use sudo, or ask an administrator to add you to the group '%s' (role '%s')",
                      r->group, r->name);
             return;

@@ -53,7 +53,7 @@ static int require_tied_vms(struct call *c, const char *name)
 static bool is_queued_for_other_vm(const struct call *c, const struct op *o)
 {
     return o != NULL && o->state == OPS_QUEUED && op_is_automatic(o) && op_row(o->kind)->subject == OF_VM &&
-           !access_allows(c, ACCESS_OPERATE, o->subject);
+           !access_allows(c, ACCESS_OPERATE, o->subject) && !owner_has_vm(c, o->subject);
 }
 
 static bool any_is_queued_for_other_vm(const struct call *c)
@@ -87,7 +87,7 @@ static int require_displaced_vms(struct call *c, const struct plan *p)
 
 /* A start can take the capacity that is reserved for a queued migration, or for the recovery of a VM with a
  * lower priority (core/placement/plan.c). Only the coordinator's own code can tell, so it runs on a copy. */
-static int check_start_displaces_nothing(struct call *c)
+static int try_start_on_copy(struct call *c)
 {
     const struct node *to = arg_node(c, "node");
     struct err refusal = ERR_INIT;
@@ -111,13 +111,18 @@ static int check_start_displaces_nothing(struct call *c)
     return rc;
 }
 
+int access_check_start_displaces_nothing(struct call *c)
+{
+    return any_is_queued_for_other_vm(c) ? try_start_on_copy(c) : 0;
+}
+
 /* ---- the requests ---- */
 
 static int check_start(struct call *c)
 {
     int rc = arg_get(c, "node") != NULL ? require_tied_vms(c, arg_text(c, "vm")) : 0;
 
-    return rc == 0 && any_is_queued_for_other_vm(c) ? check_start_displaces_nothing(c) : rc;
+    return rc != 0 ? rc : access_check_start_displaces_nothing(c);
 }
 
 static int check_migration(struct call *c)
@@ -138,11 +143,7 @@ static int check_batch(struct call *c)
 
 static int require_own_request(struct call *c, const char *by)
 {
-    char user[LOGIN_SIZE], requester[LOGIN_SIZE];
-
-    access_get_user(c, user);
-    login_get_requester(by, strlen(by), requester);
-    if (strcmp(user, requester) == 0) {
+    if (access_is_requester(c, by)) {
         return 0;
     }
     return access_require(c, ACCESS_ADMIN, NULL,

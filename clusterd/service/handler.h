@@ -18,6 +18,7 @@ struct call {
     struct json_object *args;  /* validated */
     uint64_t creation;         /* the operation whose worker has sent the request, or 0 */
     const struct token *token; /* the caller's, or NULL; not valid after the handler has returned */
+    bool as_owner;             /* only a role with the level own allows the request */
     struct view view;
     struct event event; /* of a command; what a handler fills goes to the shell */
     struct err *err;

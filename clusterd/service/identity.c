@@ -64,8 +64,12 @@ static bool find_groups(struct identity *id, const struct shell *sh, const struc
         id->groups[n++] = IPC_LOOKERS;
     }
     for (unsigned i = 0; s != NULL && i < s->roles; i++) {
-        const struct directory_answer group = directory_find_group(id->directory, s->role[i]->group, now);
+        struct directory_answer group;
 
+        if (s->role[i]->group[0] == '\0') {
+            continue;
+        }
+        group = directory_find_group(id->directory, s->role[i]->group, now);
         awaited = awaited || group.awaited;
         if (group.found && peer_is_in_group(peer, group.gid)) {
             id->groups[n++] = s->role[i]->group;

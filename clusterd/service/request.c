@@ -6,6 +6,7 @@
 #include "common/ipc.h"
 #include "core/op/create.h"
 #include "service/access.h"
+#include "service/sight.h"
 #include "service/view_secret.h"
 
 #define DEPTH_MAX 8 /* maximum JSON nesting; valid requests need 4 */
@@ -109,8 +110,8 @@ static struct json_object *success_response(struct json_object *result)
     return o;
 }
 
-struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id, int rc,
-                                   const struct err *err, uint64_t op)
+static struct json_object *answer_command(struct request_ctx *ctx, uint64_t request_id, int rc,
+                                          const struct err *err, uint64_t op)
 {
     struct json_object *adapted = take_notes_on_corrected_input(ctx, request_id), *result;
     struct view view;
@@ -137,6 +138,15 @@ struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id,
     return success_response(result);
 }
 
+struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id, int rc,
+                                   const struct err *err, uint64_t op)
+{
+    struct json_object *answer = answer_command(ctx, request_id, rc, err, op);
+
+    sight_end(ctx, request_id, answer);
+    return answer;
+}
+
 static void mask_secrets_unless_admin(const struct call *c, struct json_object *result)
 {
     if (c->view.read_only) {
@@ -152,6 +162,7 @@ void request_answer_deferred_query(const struct call *c, int rc, struct json_obj
         mask_secrets_unless_admin(c, result);
     }
     answer = rc == 0 ? success_response(result) : request_error(rc, c->err);
+    sight_end(c->ctx, c->request, answer);
     c->ctx->answer(c->ctx->answer_ctx, c->request, answer);
     json_object_put(answer);
 }
@@ -223,7 +234,8 @@ static int check_rights_and_arguments(struct call *c)
     }
     rc = access_check_level(c);
     rc = rc != 0 ? rc : request_check(c);
-    return rc != 0 ? rc : access_check_vms(c);
+    rc = rc != 0 ? rc : access_check_vms(c);
+    return rc == RC_DENIED && owner_has_vm(c, NULL) ? access_check_owner(c) : rc;
 }
 
 static int dispatch_request(struct call *c, struct json_object *request, uint64_t request_id,
@@ -241,12 +253,14 @@ static int dispatch_request(struct call *c, struct json_object *request, uint64_
     }
     c->args = args ? json_object_get(args) : json_object_new_object();
     take_creation_argument(c);
+    sight_begin(c);
     rc = check_rights_and_arguments(c);
     rc = rc != 0 ? rc : caller_check_quorum(c);
     if (rc != 0) {
         return rc;
     }
     event_init(&c->event, handler->kind);
+    c->event.flags = c->as_owner ? EVF_OWNER : 0;
     rc = handler->run(c, result);
     if (rc == 0) {
         mask_secrets_unless_admin(c, *result);
@@ -281,5 +295,6 @@ int request_handle(struct request_ctx *ctx, struct json_object *request, uint64_
         return REQUEST_DEFERRED;
     }
     *answer = rc == 0 ? success_response(result) : all.n > 0 ? request_errors(&all) : request_error(rc, &err);
+    sight_end(ctx, request_id, *answer);
     return 0;
 }

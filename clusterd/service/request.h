@@ -29,6 +29,7 @@ struct request_ctx {
     uid_t uid;
     const char *const *groups;   /* borrowed; unless uid is 0, its groups that grant something, and NULL */
     struct json_object *adapted; /* {request id: what `vm add` has changed}, until its answer; NULL: none */
+    struct json_object *sights;  /* {request id: its sight (sight.h)}, likewise */
     /* How libvirt is reached, borrowed: the program that asks it, its URI here, and with %s for a name the
      * other nodes'; NULL: it cannot be. */
     const char *vm_agent, *hypervisor, *migration_uri;

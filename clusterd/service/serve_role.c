@@ -2,7 +2,37 @@
 #include "service/access.h"
 
 #include "common/ipc.h"
+#include "core/quota.h"
 #include "service/view_impl.h"
+
+static struct json_object *use_to_json(struct resources use)
+{
+    struct json_object *o = json_object_new_object();
+
+    view_put_int(o, "memory", use.memory_mib << 20);
+    view_put_int(o, "cpus", use.cpus);
+    view_put_int(o, "disk", use.disk_mib << 20);
+    return o;
+}
+
+static void put_rights(const struct view *v, const struct role *r, struct json_object *o)
+{
+    char level[TEXT_SIZE];
+
+    choices_format(ROLE_LEVELS, UINT32_C(1) << r->level, level);
+    view_put_text(o, "level", level);
+    view_put(o, "vms", view_name_list(r->vms));
+    if (r->level != ROLE_LEVEL_OWN) {
+        return;
+    }
+    view_put(o, "templates", view_name_list(r->templates));
+    view_put(o, "networks", view_name_list(r->networks));
+    view_put(o, "volumes", view_name_list(r->volumes));
+    view_put_int(o, "memory", r->memory);
+    view_put_int(o, "cpus", r->cpus);
+    view_put_int(o, "disk", r->disk);
+    view_put(o, "used", use_to_json(quota_use(v->s, r)));
+}
 
 struct json_object *view_roles(const struct view *v)
 {
@@ -11,8 +41,9 @@ struct json_object *view_roles(const struct view *v)
     for (unsigned i = 0; i < v->s->roles; i++) {
         struct json_object *o = json_object_new_object();
 
-        view_put_fields(v, o, &role_type, v->s->role[i]);
-        put_json(o, "vms", view_name_list(v->s->role[i]->vms));
+        view_put_text(o, "name", v->s->role[i]->name);
+        put_text(o, "group", v->s->role[i]->group);
+        put_rights(v, v->s->role[i], o);
         append_json(list, o);
     }
     return list;
@@ -24,14 +55,12 @@ static int handle_role_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* `r` is NULL for root and for the group IPC_LOOKERS. */
-static void append_grant(struct json_object *grants, const struct role *r, enum access_level level)
+static void append_grant(const struct view *v, struct json_object *grants, const struct role *r)
 {
     struct json_object *o = json_object_new_object();
 
-    view_put_text(o, "role", r != NULL ? r->name : "");
-    view_put_text(o, "level", access_level_word(level));
-    view_put(o, "vms", r != NULL ? view_name_list(r->vms) : NULL);
+    view_put_text(o, "role", r->name);
+    put_rights(v, r, o);
     append_json(grants, o);
 }
 
@@ -41,13 +70,14 @@ static int handle_role_mine(struct call *c, struct json_object **result)
     char user[LOGIN_SIZE];
 
     if (caller_is_root(c) || caller_is_in_group(c, IPC_LOOKERS)) {
-        append_grant(grants, NULL, caller_is_root(c) ? ACCESS_ADMIN : ACCESS_VIEW);
+        append_grant(&c->view, grants,
+                     &(struct role){.level = caller_is_root(c) ? ROLE_LEVEL_ADMIN : ROLE_LEVEL_VIEW});
     }
     for (unsigned i = 0; i < c->view.s->roles; i++) {
         const struct role *r = c->view.s->role[i];
 
         if (caller_has_role(c, r)) {
-            append_grant(grants, r, access_level_of_role(r));
+            append_grant(&c->view, grants, r);
         }
     }
     access_get_user(c, user);
@@ -61,10 +91,17 @@ static int handle_role_add(struct call *c, struct json_object **result)
 {
     (void)fill_subject(c, result);
     c->event.flags = arg_flag(c, "replace") ? EVF_FORCE : 0;
-    return fill_fields(c, &role_type);
+    if (fill_fields(c, &role_type) != 0) {
+        return c->err->rc;
+    }
+    if (c->view.s->level < OWN_LEVEL && role_needs_own_level(&c->event)) {
+        return refuse_level(c->err, arg_get(c, "group") != NULL ? "--level own" : "a role without --group",
+                            OWN_LEVEL, c->view.s->level);
+    }
+    return 0;
 }
 
-/* access_check_vms() has already done the work. */
+/* The check of rights has already done the work. */
 static int handle_vm_access(struct call *c, struct json_object **result)
 {
     (void)c, (void)result;

@@ -1,6 +1,6 @@
 /* serve_vm_edit.c - handles `vm edit`, `vm rename` and `vm set`, which change a VM's definition and settings.
  */
-#include "service/handler.h"
+#include "service/serve_vm_edit.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -23,23 +23,46 @@
 
 /* ---- editing the definition ---- */
 
-/* Lists the differences between the old and the new domain XML, as readable text. */
+const char *edit_get_definition(const struct vm *vm)
+{
+    return vm_next_counts(vm) ? vm->next->xml : vm->xml;
+}
+
+/* Returns the number of further changes, which the list of texts has no space for. */
+static unsigned append_changes(const char *old_xml, const char *new_xml, struct json_object *texts)
+{
+    AUTO_FREE struct domain_changes *all = calloc(1, sizeof *all);
+    CLEANUP(domain_fini) struct domain a = {.n_disks = 0};
+    CLEANUP(domain_fini) struct domain b = {.n_disks = 0};
+
+    if (all == NULL || domain_load(old_xml, strlen(old_xml), "the VM's domain XML", &a, NULL) != 0 ||
+        domain_load(new_xml, strlen(new_xml), "the VM's domain XML", &b, NULL) != 0) {
+        return 0;
+    }
+    domain_list_changes(&a, &b, all);
+    for (unsigned i = 0; i < all->n; i++) {
+        append_text(texts, all->v[i].text);
+    }
+    return all->more;
+}
+
+struct json_object *edit_list_changes(const char *old_xml, const char *new_xml)
+{
+    struct json_object *texts = json_object_new_array();
+
+    (void)append_changes(old_xml, new_xml, texts);
+    return texts;
+}
+
 static void list_domain_xml_changes(const char *old_xml, const char *new_xml, struct change_list *list)
 {
-    struct domain_changes *all = calloc(1, sizeof *all);
-    struct domain a = {.n_disks = 0}, b = {.n_disks = 0};
+    AUTO_JSON struct json_object *texts = json_object_new_array();
+    const unsigned more = append_changes(old_xml, new_xml, texts);
 
-    if (all != NULL && domain_load(old_xml, strlen(old_xml), "the VM's domain XML", &a, NULL) == 0 &&
-        domain_load(new_xml, strlen(new_xml), "the VM's domain XML", &b, NULL) == 0) {
-        domain_list_changes(&a, &b, all);
-        for (unsigned i = 0; i < all->n; i++) {
-            change_list_add(list, all->v[i].text, "");
-        }
-        change_list_append_omitted_count(list, all->more);
+    for (size_t i = 0; i < list_length(texts); i++) {
+        change_list_add(list, text_at(texts, i), "");
     }
-    domain_fini(&a);
-    domain_fini(&b);
-    free(all);
+    change_list_append_omitted_count(list, more);
 }
 
 static uint64_t current_memory_mib(const char *xml)
@@ -144,6 +167,14 @@ static int add_edited_definition_to_event(struct call *c, const struct vm *vm, c
     return rc != 0 ? err_set(c->err, rc, "the domain XML of VM '%s' is too large", vm->name) : 0;
 }
 
+int edit_fill_event(struct call *c, const struct vm *vm, const char *xml)
+{
+    char was[33];
+
+    hash_hex(vm_next_counts(vm) ? vm->next->xml_hash : vm->xml_hash, was);
+    return add_edited_definition_to_event(c, vm, xml, strlen(xml), was);
+}
+
 static int handle_vm_edit(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm(c->view.s, arg_text(c, "vm"));
@@ -234,9 +265,8 @@ static int apply_setting_to_domain_xml(struct call *c, struct domain *d, const c
  * definition. The keys that remain in `settings` are the VM's cluster settings. */
 static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, struct json_object *settings)
 {
-    const char *xml = vm_next_counts(vm) ? vm->next->xml : vm->xml;
+    const char *xml = edit_get_definition(vm);
     struct domain d;
-    char was[33];
     int rc = domain_load(xml, strlen(xml), "the VM's domain XML", &d, c->err);
 
     if (rc != 0) {
@@ -253,8 +283,7 @@ static int convert_settings_to_xml_edit(struct call *c, const struct vm *vm, str
     if (rc == 0 && domain_renew(&d) != 0) {
         rc = err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
-    hash_hex(vm_next_counts(vm) ? vm->next->xml_hash : vm->xml_hash, was);
-    rc = rc != 0 ? rc : add_edited_definition_to_event(c, vm, d.xml, strlen(d.xml), was);
+    rc = rc != 0 ? rc : edit_fill_event(c, vm, d.xml);
     domain_fini(&d);
     return rc;
 }

@@ -21,6 +21,7 @@ struct view {
     struct world world;
     bool quorate;
     bool read_only;                /* the client is not an admin, and sees no secrets */
+    struct json_object *sight;     /* NULL: the client sees all VMs (sight.h) */
     char problem[TEXT_SIZE];       /* why it is not quorate */
     const struct journal *journal; /* may be NULL (tests): no votes are shown then */
     const struct shell *shell;     /* for progress; may be NULL */
@@ -30,6 +31,9 @@ void view_init(struct view *v, const struct shell *sh);
 /* Whether programs may back up, replicate or clean up disks. Without quorum, another node might be running
  * the VMs. While the state awaits its upgrade, the cluster would not record the results. */
 bool view_allows_work(const struct view *v);
+
+/* Whether the client may know of a VM with this name, which need not exist. */
+bool view_shows_vm(const struct view *v, const char *name);
 
 struct json_object *view_status(const struct view *v);
 /* The same for who has had it: {"stamp"} alone while nothing has changed after that stamp, else with

@@ -465,7 +465,7 @@ void view_vm_problems(const struct view *v, struct problems *problems)
         for (unsigned i = 0; i < v->s->vms; i++) {
             const struct vm *vm = v->s->vm[i];
 
-            if ((int)vm->set.priority != priority || !vm_has_outage(v, vm)) {
+            if ((int)vm->set.priority != priority || !vm_has_outage(v, vm) || !view_shows_vm(v, vm->name)) {
                 continue;
             }
             if (problems_count(problems) < most) {
@@ -478,7 +478,7 @@ void view_vm_problems(const struct view *v, struct problems *problems)
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
-        if (!vm_has_minor_problem(v, vm) || vm_has_outage(v, vm)) {
+        if (!vm_has_minor_problem(v, vm) || vm_has_outage(v, vm) || !view_shows_vm(v, vm->name)) {
             continue;
         }
         if (problems_count(problems) < most) {

@@ -89,7 +89,7 @@ static bool mask_secrets_in_json_member(struct json_object *o, const char *key, 
     return true;
 }
 
-static bool event_matches_search(struct json_object *event, const char *search)
+bool view_event_matches_search(struct json_object *event, const char *search)
 {
     static const char *const keys[] = {"kind", "node", "vm", "text", "why"};
     bool found = false;
@@ -144,7 +144,7 @@ static bool mask_and_filter_json_tree(struct json_object *value, const struct bu
         }
     }
     return !mask_secrets_in_text_fields(value, secrets) || search == NULL ||
-           event_matches_search(value, search);
+           view_event_matches_search(value, search);
 }
 
 void view_mask_secrets(const struct view *v, struct json_object *answer, const char *search)

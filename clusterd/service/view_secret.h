@@ -12,5 +12,7 @@ void view_collect_secrets(const struct state *s, struct buf *secrets);
 /* Masks the secrets in a response's messages. `search` may be NULL. An event that matched `search` only
  * within a secret is removed, because searches could otherwise reveal the secret letter by letter. */
 void view_mask_secrets(const struct view *v, struct json_object *answer, const char *search);
+/* As the store does for `events --search`. */
+bool view_event_matches_search(struct json_object *event, const char *search);
 
 #endif

@@ -21,12 +21,16 @@ static void put_node_counts(struct json_object *o, const struct view *v)
 
 static void put_vm_counts(struct json_object *o, const struct view *v)
 {
-    unsigned running = 0, unknown = 0, down = 0;
+    unsigned all = 0, running = 0, unknown = 0, down = 0;
 
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
         const char *state = view_vm_state(v, vm).key;
 
+        if (!view_shows_vm(v, vm->name)) {
+            continue;
+        }
+        all++;
         if (strcmp(state, "running") == 0) {
             running++;
         } else if (strcmp(state, STATE_UNKNOWN) == 0) {
@@ -35,7 +39,7 @@ static void put_vm_counts(struct json_object *o, const struct view *v)
             down++;
         }
     }
-    view_put_int(o, "vms", v->s->vms);
+    view_put_int(o, "vms", all);
     view_put_int(o, "vms_running", running);
     view_put_int(o, "vms_down", down);
     view_put_int(o, "vms_unknown", unknown);

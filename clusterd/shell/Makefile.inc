@@ -93,6 +93,7 @@ libshell_a_SOURCES = \
 	clusterd/shell/vm/listing.c clusterd/shell/vm/listing.h \
 	clusterd/shell/vm/left_report.c clusterd/shell/vm/left_report.h \
 	clusterd/shell/vm/switches.c clusterd/shell/vm/switches.h \
+	clusterd/shell/vm/sizes.c clusterd/shell/vm/sizes.h \
 	clusterd/shell/vm/lock_watch.c clusterd/shell/vm/lock_watch.h \
 	clusterd/shell/vm/lun_watch.c clusterd/shell/vm/lun_watch.h \
 	clusterd/shell/vm/noted.c clusterd/shell/vm/noted.h \

@@ -38,6 +38,7 @@ static const struct probe_row {
     {&start_tests_probe, offsetof(struct shell, start_tests), AFTER_INVENTORY},
     {&load_probe, offsetof(struct shell, load), AFTER_INVENTORY},
     {&details_probe, offsetof(struct shell, details), AFTER_INVENTORY},
+    {&sizes_probe, offsetof(struct shell, sizes), AFTER_INVENTORY},
     {&lock_watch_probe, offsetof(struct shell, lock_watch), AFTER_INVENTORY},
     {NULL, 0, AFTER_INVENTORY},
 };
@@ -263,6 +264,7 @@ static void init_reporting_modules(struct shell *sh)
                                    .read_ms = sh->base.now};
     sh->vlans = (struct vlans){.proposals = &sh->proposals, .runs = &sh->runs};
     sh->details = (struct details){.runs = &sh->runs, .outbox = &sh->outbox};
+    sh->sizes = (struct sizes){.proposals = &sh->proposals, .runs = &sh->runs};
     sh->lock_watch = (struct lock_watch){.proposals = &sh->proposals, .runs = &sh->runs};
     sh->certificates = (struct certificates){.base = &sh->base,
                                              .local = &sh->replica,

@@ -308,6 +308,7 @@ static void dispatch_agent_result(struct shell *sh, struct run *r, const struct 
     case RUN_LOAD:
     case RUN_DETAILS:
     case RUN_VLANS:
+    case RUN_SIZE:
     case RUN_LOCK_WATCH:
         shell_dispatch_probe_result(sh, r, res);
         break;

@@ -58,6 +58,7 @@
 #include "shell/cluster/watchdog.h"
 #include "shell/cluster/witness_pulse.h"
 #include "shell/vm/lock_watch.h"
+#include "shell/vm/sizes.h"
 #include "shell/vm/switches.h"
 
 struct shell {
@@ -112,6 +113,7 @@ struct shell {
     struct vlans vlans;
     struct details details;
     struct lock_watch lock_watch;
+    struct sizes sizes;
     struct processors processors;
     struct start_tests start_tests;
     struct load_watch load;

@@ -376,6 +376,13 @@ static void say_snapshots(const struct agent *a, GString *out)
                          "\"description\": \"R&D <1>\"}]}}\n");
 }
 
+/* Each VM has 1 GiB, and the snapshot above. */
+static void say_size(const struct agent *a, GString *out)
+{
+    (void)a;
+    g_string_append(out, "{\"result\": {\"bytes\": 1073741824, \"snapshots\": [{\"name\": \"first\"}]}}\n");
+}
+
 static void say_needs(const struct agent *a, GString *out)
 {
     feature_action(a, out);
@@ -434,6 +441,7 @@ static const struct action {
     {"packages", say_packages, false},
     {"repair-paths", say_paths, false},
     {"settle", disk_action, false},
+    {"size", say_size, false},
     {"snapshots", say_snapshots, false},
     {"update-install", say_nothing, false},
     {"update-prepare", say_nothing, false},

@@ -5,10 +5,13 @@
 #include <stddef.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <glib.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "commands/owner.h"
 #include "common/ipc.h"
+#include "core/quota.h"
 #include "core/state_edit.h"
 #include "service/access.h"
 #include "tests/cli/shell_double.h"
@@ -49,6 +52,7 @@ static const struct right {
     {"site list", ACCESS_VIEW, ""},
     {"status", ACCESS_VIEW, "summary"},
     {"status news", ACCESS_VIEW, "after"},
+    {"token list", ACCESS_VIEW, ""},
     {"vm backup overview", ACCESS_VIEW, ""},
     {"vm list", ACCESS_VIEW, "node only=down|dependent|templates"},
     {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep reuse limit ignore_uplink mode=live|quick"},
@@ -73,13 +77,60 @@ static const struct right {
     {"vm stop", ACCESS_OPERATE, "vm save"},
 };
 
+#define OWNER_CREATION                                                                                       \
+    "vm add_disk clone template disk_bytes key volume linked memory_mib cpus network address user ssh_keys " \
+    "user_data tags bus start"
+
+/* The requests and keys of the level own. */
+static const struct {
+    const char *command, *keys;
+} owner_rights[] = {
+    {"creation order", OWNER_CREATION " op"},
+    {"creation request", OWNER_CREATION},
+    {"events", "since_ms vm search after_index before_index limit"},
+    {"explain vm", "vm"},
+    {"load", "vm hour"},
+    {"metrics", ""},
+    {"node list", ""},
+    {"ops cancel", "op"},
+    {"ops list", "all"},
+    {"ops show", "op"},
+    {"role mine", ""},
+    {"status", "summary"},
+    {"status news", "after"},
+    {"vm access", "vms place"},
+    {"vm console open", "vm kind"},
+    {"vm disk plan", "vm action name"},
+    {"vm list", "node only"},
+    {"vm nic add", "vm network model check"},
+    {"vm nic link", "vm interface state check"},
+    {"vm nic plan", "vm action network model interface state"},
+    {"vm nic remove", "vm interface check"},
+    {"vm power", "vm"},
+    {"vm reboot", "vm check"},
+    {"vm remove", "vm disks"},
+    {"vm rename", "vm to"},
+    {"vm reset", "vm"},
+    {"vm set", "vm set check confirm_memory"},
+    {"vm set plan", "vm set"},
+    {"vm show", "vm brief"},
+    {"vm snapshot add", "vm name description"},
+    {"vm snapshot list", "vm"},
+    {"vm snapshot plan", "vm name description"},
+    {"vm snapshot remove", "vm name"},
+    {"vm snapshot revert", "vm name"},
+    {"vm start", "vm"},
+    {"vm stop", "vm force save"},
+};
+
 enum { ROOT, ADMIN, ANY_OPERATOR, WEB_OPERATOR, DB_OPERATOR, BOTH_OPERATOR, VIEWER, LOOKER, NOBODY, USERS };
+enum { OWNER = USERS, OWNER_AND_OPERATOR };
 
 static const struct user {
     const char *name, *groups[3];
     int level;        /* enum access_level, or one more than ACCESS_VIEW */
     const char *only; /* the one of web1 and db1 that the user may operate; NULL: both */
-} users[USERS] = {
+} users[] = {
     [ROOT] = {"root", {NULL}, ACCESS_ADMIN, NULL},
     [ADMIN] = {"adam", {"admins"}, ACCESS_ADMIN, NULL},
     [ANY_OPERATOR] = {"anna", {"operators"}, ACCESS_OPERATE, NULL},
@@ -89,12 +140,36 @@ static const struct user {
     [VIEWER] = {"vera", {"viewers"}, ACCESS_VIEW, NULL},
     [LOOKER] = {"olga", {IPC_LOOKERS}, ACCESS_VIEW, NULL},
     [NOBODY] = {"otto", {"users"}, ACCESS_VIEW + 1, NULL},
+    [OWNER] = {.name = "cindy", .groups = {"ci"}},
+    [OWNER_AND_OPERATOR] = {.name = "carl", .groups = {"ci", "dbops"}},
 };
 
 static struct json_object *answer;
 static unsigned attempts;
 
 /* ---- requests ---- */
+
+static int read_rows_of_two_teams(void *ctx, const struct history_filter *f,
+                                  void (*cb)(void *cb_ctx, const struct history_row *row), void *cb_ctx)
+{
+    static const struct history_row rows[] = {
+        {.index = 1, .kind = "vm-add", .vm = "db1", .text = "vm-add db1"},
+        {.index = 2, .kind = "node-lost", .node = "node2", .text = "node 'node2' is lost, with web1"},
+        {.index = 3,
+         .kind = "job",
+         .vm = "ci-1",
+         .text = "start VM 'ci-1'",
+         .why = "db1 and VM 'db0' are ready."},
+    };
+
+    (void)ctx;
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        if (f->vm == NULL || strcmp(f->vm, rows[i].vm) == 0) {
+            cb(cb_ctx, &rows[i]);
+        }
+    }
+    return 0;
+}
 
 /* Returns the rc of the answer, even if that comes after the event is applied. Takes `args`. */
 static int send_request(int user, const char *command, struct json_object *args)
@@ -103,6 +178,7 @@ static int send_request(int user, const char *command, struct json_object *args)
     struct request_ctx ctx = double_ctx();
     int rc;
 
+    ctx.store = &(const struct store_port){.history_read = read_rows_of_two_teams};
     ctx.uid = user == ROOT ? 0 : 1000;
     ctx.groups = users[user].groups;
     (void)snprintf(ctx.by, sizeof ctx.by, "%s@node1", users[user].name);
@@ -116,6 +192,7 @@ static int send_request(int user, const char *command, struct json_object *args)
         answer = request_answer(&ctx, 1, double_applied.rc, &double_applied.err, double_applied.op);
     }
     rc = json_object_get_int(get_json(answer, "rc"));
+    assert_null(ctx.sights);
     assert_true(rc != RC_DENIED || double_event.kind == EV_NONE);
     return rc;
 }
@@ -161,6 +238,24 @@ static void apply(struct event *e, uint32_t node)
     event_fini(e);
 }
 
+/* Only web1 runs. */
+static void report_inventories(void)
+{
+    struct event e;
+
+    for (uint32_t node = 1; node <= 3; node++) {
+        event_init(&e, EV_INVENTORY);
+        e.node = node;
+        e.num = 1;
+        e.index = double_state()->index;
+        e.flags = EVF_COMPLETE;
+        if (node == 1) {
+            (void)event_put(&e, state_vm(double_state(), "web1")->uuid, "running");
+        }
+        apply(&e, node);
+    }
+}
+
 /* Adds a stopped VM. */
 static struct vm *add_vm(const char *name, unsigned uuid, const char *volume, unsigned memory_mib)
 {
@@ -173,17 +268,7 @@ static struct vm *add_vm(const char *name, unsigned uuid, const char *volume, un
     (void)event_putf(&e, "memory_mib", "%u", memory_mib);
     (void)event_putf(&e, "disk", "/var/lib/clusterd/volumes/%s/%u.img", volume, uuid);
     apply(&e, 1);
-    for (uint32_t node = 1; node <= 3; node++) {
-        event_init(&e, EV_INVENTORY);
-        e.node = node;
-        e.num = 1;
-        e.index = double_state()->index;
-        e.flags = EVF_COMPLETE;
-        if (node == 1) {
-            (void)event_put(&e, state_vm(double_state(), "web1")->uuid, "running");
-        }
-        apply(&e, node);
-    }
+    report_inventories();
     return state_vm(double_state(), name);
 }
 
@@ -574,6 +659,277 @@ static void operators_cancel_only_their_own_backups(void **unused)
     succeeds(WEB_OPERATOR, "vm backup", "{'vm': 'web1', 'cancel': true}");
 }
 
+/* ---- the level own ---- */
+
+/* Adds a stopped VM with 1 GiB of memory, a disk of 10 GiB, and an interface on br0. */
+static void add_complete_vm(const char *name)
+{
+    g_autofree char *xml = g_strdup_printf(
+        "<domain type='qemu'><name>%s</name><memory unit='GiB'>1</memory><vcpu>1</vcpu><devices>"
+        "<disk type='file' device='disk'><driver name='qemu' type='qcow2' cache='none'/>"
+        "<source file='/var/lib/clusterd/volumes/vol1/%s.qcow2'/><target dev='vda' bus='virtio'/></disk>"
+        "<interface type='bridge'><source bridge='br0'/></interface></devices></domain>",
+        name, name);
+    struct event e;
+
+    assert_int_equal(send_request(ROOT, "vm add", answer_wrap("xml", json_object_new_string(xml))), 0);
+    report_inventories();
+    event_init(&e, EV_VM_SIZE);
+    text_copy(e.subject, sizeof e.subject, name);
+    e.index = double_state()->index;
+    e.num = quota_hash_disks(state_vm(double_state(), name));
+    (void)event_put(&e, "disk_bytes", "10737418240");
+    apply(&e, 1);
+}
+
+/* The role ci owns ci-1, which the cluster's texts connect with the other teams' VMs web1 and db1. */
+static int setup_owner(void **unused)
+{
+    struct vm *vm;
+
+    (void)setup(unused);
+    add_complete_vm("base");
+    add_complete_vm("ci-1");
+    succeeds(ROOT, "vm set", "{'vm': 'base', 'set': {'template': 'yes'}}");
+    succeeds(ROOT, "role add",
+             "{'role': 'ci', 'group': 'ci', 'level': 'own', 'vms': 'ci-*', 'templates': 'base', "
+             "'networks': 'br0,bridge:br1', 'volumes': 'vol1', 'memory': 3221225472, 'cpus': 4, "
+             "'disk': 32212254720}");
+    succeeds(ROOT, "vm set", "{'vm': 'ci-1', 'set': {'start_after': 'db1', 'tags': 'prod'}}");
+    succeeds(ROOT, "rule add", "{'kind': 'apart', 'vms': ['ci-1', 'web1']}");
+    succeeds(ROOT, "vm start", "{'vm': 'db1'}");
+    vm = state_vm(double_state(), "ci-1");
+    text_copy(vm->error, sizeof vm->error, "VM 'db1' holds the lock");
+    text_copy(vm->room.displaced_by, sizeof vm->room.displaced_by, "web1");
+    text_copy(double_state()->node[2].error, TEXT_SIZE, "cannot stop web1");
+    text_copy(double_state()->volume[0]->error, TEXT_SIZE, "db1 has filled it");
+    return 0;
+}
+
+static bool owner_has_right(const struct command *m, const struct command_arg *a)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(owner_rights); i++) {
+        g_auto(GStrv) keys = g_strsplit(owner_rights[i].keys, " ", 0);
+
+        if (strcmp(owner_rights[i].command, m->name) == 0) {
+            return a == NULL || g_strv_contains((const char *const *)keys, a->key);
+        }
+    }
+    return false;
+}
+
+/* Gives `name` to every argument that takes a text. Returns the answer, with NAME in its place. */
+static char *answer_to_owner(const struct command *m, const struct command_arg *extra, const char *name)
+{
+    struct json_object *args = json_object_new_object();
+    g_autofree char *pattern = g_strdup_printf("\\b%s\\b", name);
+    g_autoptr(GRegex) word = g_regex_new(pattern, 0, 0, NULL);
+    char *text;
+
+    EACH_ARG(m, a)
+    {
+        if (a->key != NULL && (a == extra || (a->needed & IN_REQUEST) != 0)) {
+            put_json(args, a->key,
+                     a->type == ARG_NAME || a->type == ARG_TEXT ? json_object_new_string(name)
+                                                                : valid_value(a, name));
+        }
+    }
+    if (send_request(OWNER, m->name, args) != RC_DENIED && !owner_has_right(m, extra)) {
+        fail_msg("'%s' with '%s' must be denied; see `owner_rights` above", m->name, extra ? extra->key : "");
+    }
+    text = g_regex_replace_literal(word, json_object_to_json_string(answer), -1, 0, "NAME", 0, NULL);
+    if (g_regex_match_simple("\\b(web1|db0|db1)\\b", text, 0, 0)) {
+        fail_msg("'%s' for %s names another team's VM: %s", m->name, name, text);
+    }
+    if (double_event.kind != EV_NONE) {
+        assert_string_equal(double_event.subject, "ci-1");
+        (void)setup_owner(NULL);
+    }
+    attempts++;
+    return text;
+}
+
+static void try_as_owner(const struct command *m, const struct command_arg *extra)
+{
+    g_autofree char *own = answer_to_owner(m, extra, "ci-1");
+    g_autofree char *foreign = answer_to_owner(m, extra, "db1");
+    g_autofree char *missing = answer_to_owner(m, extra, "db7");
+
+    assert_int_equal(command_allows_owner(m, extra), owner_has_right(m, extra));
+    assert_string_equal(foreign, missing);
+}
+
+static void try_all_requests_as_owner(const struct command *list)
+{
+    for (const struct command *m = list; m->name != NULL; m++) {
+        if (m->local) {
+            continue;
+        }
+        try_as_owner(m, NULL);
+        EACH_ARG(m, a)
+        {
+            if (a->key != NULL) {
+                try_as_owner(m, a);
+                assert_true(!owner_has_right(m, a) || a->type != ARG_PATH);
+            }
+        }
+    }
+}
+
+static void an_owner_has_only_its_requests_and_learns_of_no_other_vm(void **unused)
+{
+    (void)unused;
+    attempts = 0;
+    for (const struct command_group *g = command_groups; g->commands != NULL; g++) {
+        try_all_requests_as_owner(g->commands);
+    }
+    try_all_requests_as_owner(command_requests);
+    for (size_t i = 0; i < G_N_ELEMENTS(owner_rights); i++) {
+        assert_non_null(handler_find(owner_rights[i].command));
+    }
+    print_message("%u requests\n", attempts);
+}
+
+static size_t count_in_result(const char *list)
+{
+    return list_length(get_json(get_json(answer, "result"), list));
+}
+
+static void an_owner_finds_only_its_own_events_and_operations(void **unused)
+{
+    const uint64_t op = state_vm(double_state(), "db1")->op;
+
+    (void)unused;
+    succeeds(OWNER, "events", "{'search': 'are ready'}");
+    assert_int_equal(count_in_result("events"), 1);
+    assert_non_null(strstr(json_object_to_json_string(answer), "(hidden) and VM '(hidden)' are ready."));
+    succeeds(OWNER, "events", "{'search': 'db1'}");
+    assert_int_equal(count_in_result("events"), 0);
+    assert_int_equal(send_request(OWNER, "ops show", answer_wrap("op", json_object_new_uint64(op))),
+                     RC_NOT_FOUND);
+    assert_int_equal(cancel(OWNER, op), RC_NOT_FOUND);
+    succeeds(ROOT, "vm start", "{'vm': 'ci-1'}");
+    assert_int_equal(cancel(OWNER, double_applied.op), RC_DENIED);
+    succeeds(OWNER, "ops list", "{'all': true}");
+    assert_int_equal(count_in_result("operations"), 1);
+}
+
+static void a_refusal_by_the_core_names_no_other_vm(void **unused)
+{
+    (void)unused;
+    text_copy(state_vm(double_state(), "db1")->disk[0], PATH_SIZE, state_vm(double_state(), "ci-1")->disk[0]);
+    assert_int_equal(ask(OWNER, "vm snapshot plan", "{'vm': 'ci-1'}"), RC_REFUSED);
+    assert_non_null(strstr(error_text("message"), "VM '(hidden)' also uses"));
+    succeeds(OWNER, "vm disk plan", "{'vm': 'ci-1', 'action': 'delete'}");
+    assert_int_equal(count_in_result("disks"), 0);
+    assert_null(strstr(json_object_to_json_string(answer), "db1"));
+}
+
+static void an_owner_gives_only_values_that_its_role_includes(void **unused)
+{
+    static const struct {
+        const char *command, *args, *refusal;
+    } cases[] = {
+        {"vm set", "'set': {'notes': 'db1', 'check': 'agent:/bin/true', 'hook': 'agent:/bin/true'}", NULL},
+        {"vm set", "'set': {'tags': 'prod,ci-web'}", NULL},
+        {"vm set", "'set': {'tags': 'ci-web'}", "tag 'prod'"},
+        {"vm set", "'set': {'add_tags': 'ci-a,shop'}", "tag 'shop'"},
+        {"vm set", "'set': {'remove_tags': 'prod'}", "tag 'prod'"},
+        {"vm set", "'set': {'check': 'tcp:22'}", "check=agent:"},
+        {"vm set", "'set': {'memory': '2G', 'priority': 'high'}", "'priority'"},
+        {"vm set", "'set': {'on_hook_failed': 'refuse'}", "'on_hook_failed'"},
+        {"vm set", "'set': {'per_host_files': '/a'}", "'per_host_files'"},
+        {"vm rename", "'to': 'ci-2'", NULL},
+        {"vm rename", "'to': 'db2'", "name 'db2'"},
+        {"vm remove", "'disks': true", NULL},
+        {"vm remove", "'disks': false", "only with its disks"},
+        {"vm nic add", "'network': 'bridge:br1'", NULL},
+        {"vm nic add", "'network': 'network:br1'", "network 'network:br1'"},
+        {"vm nic link", "'interface': 'br0', 'state': 'down'", NULL},
+        {"vm nic remove", "'interface': 'br0'", NULL},
+        {"creation request", "'add_disk': true, 'disk_bytes': 1", NULL},
+        {"creation request", "'add_disk': true, 'disk_bytes': 1, 'volume': 'vol2'", "volume 'vol2'"},
+        {"creation request", "'vm': 'ci-2', 'template': 'base', 'network': 'br1', 'tags': 'ci-a'", NULL},
+        {"creation request", "'vm': 'ci-2', 'template': 'base', 'network': 'br2'", "network 'br2'"},
+        {"creation request", "'vm': 'ci-2', 'template': 'base', 'tags': 'prod'", "tag 'prod'"},
+        {"creation request", "'vm': 'ci-2', 'template': 'db1', 'clone': true", "template 'db1'"},
+        {"creation request", "'vm': 'db2', 'template': 'base'", "name 'db2'"},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autofree char *args = g_strdup_printf("{'vm': 'ci-1', %s}", cases[i].args);
+
+        (void)setup_owner(unused);
+        if (cases[i].refusal == NULL) {
+            succeeds(OWNER, cases[i].command, args);
+            assert_true(double_event.flags & EVF_OWNER);
+        } else {
+            assert_denied_for(ask(OWNER, cases[i].command, args), cases[i].refusal);
+        }
+    }
+}
+
+static void an_owner_keeps_what_an_admin_has_connected_or_trusted(void **unused)
+{
+    (void)unused;
+    succeeds(ROOT, "vm nic add", "{'vm': 'ci-1', 'network': 'bridge:san'}");
+    assert_denied_for(ask(OWNER, "vm nic link", "{'vm': 'ci-1', 'interface': 'san', 'state': 'up'}"), "san");
+    succeeds(ROOT, "vm set", "{'vm': 'ci-1', 'set': {'on_hook_failed': 'refuse'}}");
+    assert_denied_for(ask(OWNER, "vm set", "{'vm': 'ci-1', 'set': {'hook': 'agent:/bin/false'}}"), "block");
+}
+
+static void a_new_vm_gets_a_network_of_the_role_instead_of_the_templates(void **unused)
+{
+    (void)unused;
+    succeeds(ROOT, "role add",
+             "{'role': 'ci', 'group': 'ci', 'level': 'own', 'vms': 'ci-*', 'templates': 'base', "
+             "'networks': 'br5', 'replace': true}");
+    succeeds(OWNER, "creation request", "{'vm': 'ci-2', 'template': 'base'}");
+    assert_string_equal(event_get(&double_event, "network"), "br5");
+}
+
+static void the_rights_of_an_owner_and_an_operator_do_not_mix(void **unused)
+{
+    (void)unused;
+    succeeds(OWNER_AND_OPERATOR, "vm list", "{}");
+    assert_int_equal(count_in_result("vms"), double_state()->vms);
+    succeeds(OWNER_AND_OPERATOR, "vm set", "{'vm': 'ci-1', 'set': {'notes': 'mine'}}");
+    assert_denied_for(ask(OWNER_AND_OPERATOR, "vm set", "{'vm': 'db1', 'set': {'notes': 'mine'}}"),
+                      "VM 'db1'");
+    assert_denied_for(ask(OWNER_AND_OPERATOR, "vm migrate", "{'vm': 'ci-1'}"), "VM 'ci-1'");
+}
+
+static void assert_over_quota(int rc, const char *quota)
+{
+    assert_int_equal(rc, RC_REFUSED);
+    assert_non_null(strstr(error_text("message"), quota));
+}
+
+/* tests/scenarios/quota.in has the arithmetic. */
+static void quotas_bind_an_owners_requests_but_not_an_admins(void **unused)
+{
+    (void)unused;
+    succeeds(OWNER, "creation request", "{'vm': 'ci-2', 'template': 'base', 'memory_mib': 2048, 'key': 'k'}");
+    succeeds(OWNER, "creation request", "{'vm': 'ci-2', 'template': 'base', 'memory_mib': 2048, 'key': 'k'}");
+    assert_over_quota(ask(OWNER, "creation request", "{'vm': 'ci-3', 'template': 'base'}"), "memory quota");
+    assert_over_quota(ask(OWNER, "vm set plan", "{'vm': 'ci-1', 'set': {'cpus': '4'}}"), "4 vCPUs");
+    assert_over_quota(ask(OWNER, "vm set", "{'vm': 'ci-1', 'set': {'cpus': '4'}}"), "4 vCPUs");
+    succeeds(OWNER, "creation request", "{'vm': 'ci-1', 'add_disk': true, 'disk_bytes': 10737418240}");
+    assert_over_quota(ask(OWNER, "vm snapshot plan", "{'vm': 'ci-1'}"), "disk quota");
+    assert_over_quota(ask(OWNER, "vm snapshot add", "{'vm': 'ci-1'}"), "disk quota");
+    succeeds(ROOT, "vm set", "{'vm': 'ci-1', 'set': {'cpus': '4'}}");
+}
+
+static void the_level_own_and_a_role_without_a_group_need_the_feature_level(void **unused)
+{
+    (void)unused;
+    double_state()->level = OWN_LEVEL - 1;
+    assert_int_equal(ask(ROOT, "role add", "{'role': 'ci', 'group': 'ci', 'level': 'own', 'vms': 'a'}"),
+                     RC_REFUSED);
+    assert_int_equal(ask(ROOT, "role add", "{'role': 'ci', 'level': 'view'}"), RC_REFUSED);
+    assert_int_equal(double_event.kind, EV_NONE);
+}
+
 /* ---- events ---- */
 
 static void an_event_log_entry_shows_which_user_requested_the_action(void **unused)
@@ -601,6 +957,7 @@ static void an_event_log_entry_shows_which_user_requested_the_action(void **unus
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup(f, setup)
+#define O(f) cmocka_unit_test_setup(f, setup_owner)
     const struct CMUnitTest tests[] = {
         T(every_request_is_allowed_only_for_users_with_the_required_access_level),
         T(unknown_or_malformed_arguments_do_not_bypass_the_access_check),
@@ -617,6 +974,15 @@ int main(void)
         T(a_user_cannot_take_capacity_reserved_to_restart_a_vm_of_another_user),
         T(operators_cancel_only_their_own_operations),
         T(operators_cancel_only_their_own_backups),
+        O(an_owner_has_only_its_requests_and_learns_of_no_other_vm),
+        O(an_owner_finds_only_its_own_events_and_operations),
+        O(a_refusal_by_the_core_names_no_other_vm),
+        O(an_owner_gives_only_values_that_its_role_includes),
+        O(an_owner_keeps_what_an_admin_has_connected_or_trusted),
+        O(a_new_vm_gets_a_network_of_the_role_instead_of_the_templates),
+        O(the_rights_of_an_owner_and_an_operator_do_not_mix),
+        O(quotas_bind_an_owners_requests_but_not_an_admins),
+        T(the_level_own_and_a_role_without_a_group_need_the_feature_level),
         T(an_event_log_entry_shows_which_user_requested_the_action),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -441,6 +441,31 @@ def test_an_update_is_paused_and_resumed(page):
     finish(page, f"ops resume {operation['id']}")
 
 
+def test_an_owner_sees_and_changes_only_its_vms(page):
+    show(page, "/", THREE + "clusterctl role add web --group webops --level own --vms 'web*' --templates base "
+         "--networks bridge:br1 --memory 2G", "wendy")
+    page.see("memory 1 GiB of 2 GiB")
+    assert [tab.text for tab in page.all("#header nav a") if tab.is_displayed()] == ["Overview", "VMs", "Events"]
+    for place, text in (("/", "node1"), ("/vms", "web2"), ("/events", "web1"), ("/vm/web1", "Protection"),
+                        ("/vm/web1/snapshots", "Take snapshot"), ("/vm/web1/hardware", "Add interface")):
+        page.go(place)
+        page.see(text)
+        assert "db1" not in page.text("body") and not page.all(".trouble"), place
+    page.click("Add interface")
+    page.choose("2", "bridge:br1")
+    finish(page, "vm nic add web1 bridge:br1")
+    page.click("Edit")
+    assert not page.all("dialog [name='priority=']")
+    page.fill("memory=", "1G")
+    finish(page, "vm set web1 memory=1G")
+    page.go("/vms")
+    page.click("Create VM")
+    page.fill("1", "web3")
+    page.choose("--image", "base")
+    page.until("the command", lambda: page.text("dialog .line") == "clusterctl vm create web3 --image base")
+    assert not page.all("dialog [name='--iso']") and not page.asked("--domain")
+
+
 def test_an_operator_sees_only_what_is_allowed(page):
     cluster = show(page, "/", THREE + "clusterctl role add web --group webops --level operate --vms 'web*'", "wendy")
     for tab, text, more in (("hardware", "default", []), ("snapshots", "Take snapshot", ["Take snapshot"]),

@@ -9,6 +9,8 @@
 #include "rows.h"
 #include "shown.h"
 
+#include "core/quota.h"
+
 void die(const char *what, const char *word)
 {
     fprintf(stderr, "scenario: %s '%s'\n", what, word);
@@ -231,6 +233,7 @@ static uint32_t flag_of_word(const char *word)
         {"force", EVF_FORCE},
         {"override", EVF_OVERRIDE_HOOK},
         {"save", EVF_SAVE},
+        {"owner", EVF_OWNER},
         {"warm", EVF_WARM},
         {"sleep", EVF_SLEEP},
         {"loss", EVF_LOSS},
@@ -279,6 +282,8 @@ static void event_word(const struct rig *r, struct event *e, char *word)
                                                 : number(value);
     } else if (strcmp(word, "num") == 0 && strcmp(value, "definition") == 0) {
         e->num = state_vm(r->s, e->subject)->xml_hash.lo;
+    } else if (strcmp(word, "num") == 0 && strcmp(value, "disks") == 0) {
+        e->num = quota_hash_disks(state_vm(r->s, e->subject));
     } else if (strcmp(word, "num") == 0 || (strcmp(word, "level") == 0 && e->kind != EV_CMD_ROLE_ADD)) {
         e->num = number(value);
     } else if (strcmp(word, "job") == 0) {

@@ -27,6 +27,7 @@
 #include "core/network/network.h"
 #include "core/network/vlan.h"
 #include "core/load/optimize.h"
+#include "core/quota.h"
 #include "core/rolling/drill.h"
 #include "core/room/room.h"
 #include "core/site/site.h"
@@ -331,6 +332,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_VM_MACHINE] = REACH_SUBJECT,
     [EV_VM_BLOCKER] = REACH_SUBJECT,
     [EV_VM_UNLOCKED] = REACH_SUBJECT,
+    [EV_VM_SIZE] = REACH_NAMED,
     [EV_NODE_CERTIFICATE] = REACH_NAMED,
     [EV_NODE_ROUTE] = REACH_NAMED,
     [EV_CMD_NETWORK_ADD] = REACH_NAMED,
@@ -484,6 +486,7 @@ static int dispatch(struct apply *a)
         [EV_VM_MACHINE] = apply_vm_machine_type_report,
         [EV_VM_BLOCKER] = apply_vm_migration_blocker_report,
         [EV_VM_UNLOCKED] = apply_vm_unlocked,
+        [EV_VM_SIZE] = apply_vm_size,
         [EV_NODE_CERTIFICATE] = apply_node_certificate,
         [EV_NODE_ROUTE] = routes_apply_test_result,
         [EV_NODE_LIBVIRT] = apply_node_libvirt_health,

@@ -12,7 +12,7 @@
 #include "core/network/network.h"
 #include "core/network/vlan.h"
 #include "core/vm/rename.h"
-#include "core/role.h"
+#include "core/quota.h"
 #include "core/token.h"
 #include "core/rolling/rolling.h"
 #include "core/site/site.h"
@@ -125,7 +125,7 @@ static int change_policy(struct apply *a)
     return rc;
 }
 
-int apply_command(struct apply *a)
+static int run_command(struct apply *a)
 {
     static int (*const commands[EV_COUNT])(struct apply *) = {
         [EV_CMD_OPTION_SET] = change_policy,
@@ -196,4 +196,9 @@ int apply_command(struct apply *a)
         }
     }
     return reject(a, RC_BAD_INPUT, "unknown event kind %d", (int)a->e->kind);
+}
+
+int apply_command(struct apply *a)
+{
+    return quota_apply_command(a, run_command);
 }

@@ -561,7 +561,6 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, size.snapshots), .level = 11},
     {MEMBER(vm, size.measured), .level = 11},
     {MEMBER(vm, size.changed), .level = 11},
-    {MEMBER(vm, size.disks), .level = 11},
     {.codec = serialize_luns, .level = LUNS_LEVEL},
     {MEMBER(vm, luns.resized), .level = LUNS_LEVEL},
     {MEMBER(vm, luns.loss.node), .level = LUNS_LEVEL, .range = NODES_MAX + 1},

@@ -4,6 +4,7 @@
 
 #include "core/apply/result.h"
 #include "core/op/op.h"
+#include "core/quota.h"
 #include "core/site/site.h"
 #include "core/storage_move/copy.h"
 #include "core/vm/images.h"
@@ -285,6 +286,9 @@ static void record_success(struct apply *a, struct vm *vm, struct op *o, uint32_
         o->tried = 0;
         o->error[0] = '\0';
         return;
+    }
+    if (o->change.action == SNAPSHOT_REMOVE) {
+        quota_release_snapshot(a->s, vm);
     }
     op_finish(a, o, OPS_DONE, NULL);
     if (o->change.action == DISKS_DELETE && vm->claims == 0) {

@@ -50,6 +50,7 @@ enum run_purpose {
     RUN_START_TEST,   /* tests whether this host can start a VM, or whether its software has changed */
     RUN_LOAD,         /* samples the load of this host and its VMs */
     RUN_DETAILS,      /* reads the VMs' addresses, and their use of memory and disk space */
+    RUN_SIZE,         /* measures a VM's disks for the quotas of roles */
     RUN_VLANS,        /* creates and deletes the bridges of the cluster's VLANs */
     RUN_LOCK_WATCH,   /* tests the locks that keep VMs from starting (C7) */
     RUN_POWER_OFF,    /* stops the remaining VMs and this host in a cluster shutdown (N11) */
