@@ -84,7 +84,10 @@ libcli_a_SOURCES = \
 	cli/config/model.c cli/config/model.h \
 	cli/config/order.c cli/config/order.h \
 	cli/config/schema.c \
+	cli/config/secrets.c cli/config/secrets.h \
+	cli/config/secrets_domain.c \
 	cli/config/try.c \
+	cli/config/unlisted.c \
 	cli/config/zones.c \
 	cli/handlers.c \
 	cli/host/ask.c cli/host/ask.h \

@@ -162,6 +162,9 @@ static int run_for_user(char **typed, unsigned n)
         return run_as_plugin(word, n);
     }
     rc = run(word, n, NULL, NULL);
+    if (rc == RC_CONFIG_DIFFERS) {
+        return EXIT_CONFIG_DIFFERS;
+    }
     return rc == RC_SHUTDOWN_CANCELLED ? EXIT_SHUTDOWN_CANCELLED : rc_exit_status(rc);
 }
 

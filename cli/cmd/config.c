@@ -5,12 +5,14 @@
 #include "request/client.h"
 #include "config/diff.h"
 #include "config/model.h"
+#include "config/secrets.h"
 #include "vm/disk_images.h"
 #include "vm/reservations.h"
 #include "domain/qemu_disks.h"
 #include "import/import.h"
 #include "output/output.h"
 #include "replica/devices.h"
+#include "request/outcome.h"
 #include "request/query.h"
 #include "validate/listing.h"
 #include "request/wait.h"
@@ -51,7 +53,8 @@ static void advise_mode(const struct cli *c)
 {
     struct stat st;
 
-    if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & 077) != 0) {
+    if (!cli_flag(c, "no-secrets") && fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) &&
+        (st.st_mode & 077) != 0) {
         cli_note(c, "hint: other users can read the output file, which may contain passwords; run chmod 600 "
                     "on it, or use --output FILE, which creates a private file");
     }
@@ -81,6 +84,9 @@ static int run_export(struct cli *c)
     rc = rc != 0 ? rc : check_state(c, status);
     if (rc == 0) {
         rc = config_from_cluster(c, NULL, &model);
+    }
+    if (rc == 0 && cli_flag(c, "no-secrets")) {
+        config_mask_secrets(model);
     }
     if (rc == 0 && c->json && cli_value(c, "output") == NULL) {
         json_object_object_del(model, "earlier_defaults");
@@ -182,7 +188,7 @@ static int run_check(struct cli *c)
 {
     CLEANUP(config_file_fini) struct config_file f;
     struct json_object *model, *document;
-    int rc = config_read(c, c->arg[0], &f);
+    int rc = config_read(c, c->arg[0], cli_flag(c, "keep-unlisted"), &f);
 
     rc = rc != 0 ? rc : check_alone(c, &f);
     if (rc != 0) {
@@ -336,19 +342,44 @@ static void check_site_change(struct cli *c, struct change *x)
     }
 }
 
+/* Tokens are not part of the document, but they go with their role. */
+static void note_revoked_tokens(struct cli *c, struct change *x)
+{
+    AUTO_JSON struct json_object *list = NULL, *names = json_object_new_array();
+
+    if (x->sign != '-' || strcmp(x->object, "role") != 0 ||
+        client_call(c, "token list", NULL, &list, NULL) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < out_length(out_get(list, "tokens")); i++) {
+        struct json_object *token = json_object_array_get_idx(out_get(list, "tokens"), i);
+
+        if (strcmp(out_text(token, "role"), x->name) == 0) {
+            append_text(names, out_text(token, "name"));
+        }
+    }
+    if (out_length(names) > 0) {
+        (void)snprintf(x->text, sizeof x->text, "revokes its tokens: %.300s", out_join(names));
+    }
+}
+
 /* 0 and the difference (diff_fini), or a code with the error printed. apply: it is to be made. */
 static int make_diff(struct cli *c, struct changes *d, bool apply)
 {
     AUTO_JSON struct json_object *states = json_object_new_object(), *now = NULL;
     CLEANUP(config_file_fini) struct config_file f;
-    int rc = config_read(c, c->arg[0], &f);
+    int rc = config_read(c, c->arg[0], cli_flag(c, "keep-unlisted"), &f);
 
     memset(d, 0, sizeof *d);
     if (rc == 0 && config_faults_need_cluster(&f)) {
         rc = config_from_cluster(c, states, &now);
     }
     if (now != NULL) {
+        config_restore_secrets(&f, now);
         config_excuse_existing(&f, now);
+    }
+    if (now != NULL && f.unlisted != NULL) {
+        config_check_unlisted(&f, now);
     }
     if (rc == 0 && out_length(f.faults) > 0) {
         rc = check_alone(c, &f);
@@ -359,6 +390,9 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
     if (rc == 0) {
         print_warnings(c, &f);
         config_complete_import(f.model, now);
+        if (f.unlisted != NULL) {
+            config_keep_unlisted(f.model, now);
+        }
         diff_make(d, now, f.model, states);
         if (cli_flag(c, "force")) {
             diff_allow_vlan_guests(d);
@@ -375,6 +409,7 @@ static int make_diff(struct cli *c, struct changes *d, bool apply)
             check_reservations(&d->v[i], now);
         }
         check_site_change(c, &d->v[i]);
+        note_revoked_tokens(c, &d->v[i]);
     }
     return rc;
 }
@@ -448,6 +483,7 @@ static int run_diff(struct cli *c)
 
     if (rc == 0) {
         print_diff(c, &d);
+        rc = d.n > 0 && cli_flag(c, "exit-code") ? RC_CONFIG_DIFFERS : 0;
     }
     diff_fini(&d);
     return rc;

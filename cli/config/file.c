@@ -74,6 +74,18 @@ static void keep_line(struct loader *l, const xmlNode *n, const char *object, co
     }
 }
 
+/* Whether the file may refer to this VM. */
+static bool accept_vm_reference(struct loader *l, const xmlNode *n, const char *name)
+{
+    if (out_get(out_get(l->model, "vms"), name) != NULL) {
+        return true;
+    }
+    if (l->file->unlisted != NULL && out_get(l->file->unlisted, name) == NULL) {
+        put_int(l->file->unlisted, name, xmlGetLineNo(n));
+    }
+    return l->file->unlisted != NULL;
+}
+
 /* A new member of one part of the model, under the element's name. NULL: it is there already. */
 static struct json_object *new_object(struct loader *l, const xmlNode *n, const char *part)
 {
@@ -436,7 +448,7 @@ static void load_rule(struct loader *l, xmlNode *rule)
     for (xmlNode *n = next_element(rule->children); n != NULL; n = next_element(n->next)) {
         AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
-        if (is_element(n, "vm") && out_get(out_get(l->model, "vms"), name) == NULL) {
+        if (is_element(n, "vm") && !accept_vm_reference(l, n, name)) {
             fail_at(l, n, "VM '%s' is not defined in <vms>", name);
         }
     }
@@ -505,7 +517,7 @@ static void finish_replica(struct loader *l, xmlNode *n, struct json_object *o)
 {
     AUTO_ATTRIBUTE char *name = attribute(n, "name");
 
-    if (out_get(out_get(l->model, "vms"), name) == NULL) {
+    if (!accept_vm_reference(l, n, name)) {
         fail_at(l, n, "VM '%s', which is to be replicated, is not defined in this file", name);
     } else if (out_get(out_get(l->model, "sites"), out_text(o, "site")) == NULL) {
         fail_at(l, n, "site '%s' is not defined in this file", out_text(o, "site"));
@@ -558,7 +570,16 @@ static void check_order(struct loader *l, const xmlNode *vms)
 {
     char why[256];
 
-    if (order_is_invalid(out_get(l->model, "vms"), why, sizeof why)) {
+    for (xmlNode *vm = next_element(vms->children); vm != NULL; vm = next_element(vm->next)) {
+        AUTO_ATTRIBUTE char *name = attribute(vm, "name");
+        const char *at = order_after(out_get(out_get(l->model, "vms"), name));
+        char first[NAME_SIZE];
+
+        while (list_next(&at, first)) {
+            (void)accept_vm_reference(l, vm, first);
+        }
+    }
+    if (order_is_invalid(out_get(l->model, "vms"), l->file->unlisted, why, sizeof why)) {
         fail_at(l, vms, "start_after: %s", why);
         json_object_object_del(l->file->lines, "VM"); /* a trial would report the same again */
     }
@@ -630,7 +651,7 @@ static void load(struct loader *l, xmlNode *root)
     free(l->volume);
 }
 
-int config_read(struct cli *c, const char *path, struct config_file *f)
+int config_read(struct cli *c, const char *path, bool keep_unlisted, struct config_file *f)
 {
     AUTO_JSON struct json_object *uuids = json_object_new_object(), *disks = json_object_new_object(),
                                  *macs = json_object_new_object();
@@ -642,7 +663,8 @@ int config_read(struct cli *c, const char *path, struct config_file *f)
     *f = (struct config_file){.path = path,
                               .faults = json_object_new_array(),
                               .warnings = json_object_new_array(),
-                              .lines = json_object_new_object()};
+                              .lines = json_object_new_object(),
+                              .unlisted = keep_unlisted ? json_object_new_object() : NULL};
     if (text == NULL) {
         return RC_BAD_INPUT;
     }
@@ -664,11 +686,13 @@ void config_file_fini(struct config_file *f)
     json_object_put(f->faults);
     json_object_put(f->warnings);
     json_object_put(f->lines);
+    json_object_put(f->unlisted);
 }
 
 struct json_object *config_from_file(struct cli *c, const char *path)
 {
     CLEANUP(config_file_fini) struct config_file f;
 
-    return config_read(c, path, &f) == 0 && config_print_faults(c, &f) == 0 ? json_object_get(f.model) : NULL;
+    return config_read(c, path, false, &f) == 0 && config_print_faults(c, &f) == 0 ? json_object_get(f.model)
+                                                                                   : NULL;
 }

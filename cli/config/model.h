@@ -78,11 +78,14 @@ struct config_file {
     struct json_object *warnings; /* [TEXT…] */
     struct json_object
         *lines; /* {OBJECT: {NAME: line}} of the objects without a fault: {"VM": {"web1": 20}} */
+    /* With --keep-unlisted: {NAME: line} of the VMs that the file refers to, but does not define. Otherwise
+     * NULL, and such a reference is a fault. */
+    struct json_object *unlisted;
 };
 
 /* Reads a file (file.c); config_file_fini() in any case. Returns 0, also if the file has faults, or the code
  * of a printed error. */
-int config_read(struct cli *c, const char *path, struct config_file *f);
+int config_read(struct cli *c, const char *path, bool keep_unlisted, struct config_file *f);
 /* Checks a fence device as `fence add` does (S1, S3). */
 int config_check_fence(const char *agent, struct json_object *nodes, struct json_object *parameters,
                        struct err *err);
@@ -91,6 +94,11 @@ void config_file_fini(struct config_file *f);
 struct json_object *config_from_file(struct cli *c, const char *path);
 /* schema.c: adds a fault for each deviation from configuration.rng. */
 bool config_fits_schema(struct config_file *f, struct _xmlDoc *doc);
+
+/* unlisted.c: adds a fault for each VM of f->unlisted that the cluster lacks too. */
+void config_check_unlisted(struct config_file *f, struct json_object *now);
+/* Adds the cluster's VMs that `wanted` lacks, with their replicas and all rules that name one of them. */
+void config_keep_unlisted(struct json_object *wanted, struct json_object *now);
 
 /* faults.c: adds a fault and returns it (borrowed). line 0: it concerns the whole file; hint may be empty. */
 struct json_object *config_fault(struct config_file *f, long line, const char *hint, const char *fmt, ...)

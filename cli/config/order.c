@@ -109,7 +109,7 @@ static bool depends_on(struct json_object *vms, const char *vm_name, const char 
     return false;
 }
 
-bool order_is_invalid(struct json_object *vms, char *why, size_t size)
+bool order_is_invalid(struct json_object *vms, struct json_object *unlisted, char *why, size_t size)
 {
     why[0] = '\0';
     JSON_EACH(vms, it)
@@ -120,7 +120,7 @@ bool order_is_invalid(struct json_object *vms, char *why, size_t size)
         char first[NAME_SIZE];
 
         while (why[0] == '\0' && list_next(&at, first)) {
-            if (out_get(vms, first) == NULL) {
+            if (out_get(vms, first) == NULL && out_get(unlisted, first) == NULL) {
                 (void)snprintf(
                     why, size,
                     "VM '%s' is set to start after VM '%s', which is not defined in the configuration", name,

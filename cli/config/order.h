@@ -16,7 +16,7 @@ struct json_object *order_sort_configured_vms(struct json_object *vms);
 /* Returns the start_after list of a VM in a configuration, or "" if it has none. */
 const char *order_after(struct json_object *vm);
 /* Returns true, with the reason in `why`, if a configuration's start_after settings name an undefined VM
- * or form a cycle. */
-bool order_is_invalid(struct json_object *vms, char *why, size_t size);
+ * or form a cycle. The keys of `unlisted`, which may be NULL, count as defined. */
+bool order_is_invalid(struct json_object *vms, struct json_object *unlisted, char *why, size_t size);
 
 #endif

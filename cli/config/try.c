@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "request/client.h"
+#include "common/secret.h"
 #include "core/state.h"
 #include "output/output.h"
 #include "request/query.h"
@@ -42,6 +43,10 @@ static bool try_change_on_trial_state(struct attempt *a, struct change *x)
 {
     struct errs all;
 
+    /* Only a file that is tried without a cluster can still have the mask. */
+    if (!a->real && g_strcmp0(get_text(x->args, "webhook"), SECRET_MASK) == 0) {
+        put_text(x->args, "webhook", "https://omitted.invalid/");
+    }
     if (trial_run_command(a->trial, x->command, x->args, &all) == 0) {
         return true;
     }
@@ -125,6 +130,15 @@ static void collect_nodes_in_zones(struct json_object *names, struct json_object
     }
 }
 
+/* Only the cluster knows whether they exist. */
+static void excuse_references_to_vms(struct attempt *a, struct json_object *vms)
+{
+    JSON_EACH(vms, it)
+    {
+        put_bool(a->failed, cli_format("VM '%s'", json_object_iter_peek_name(&it)).text, true);
+    }
+}
+
 void config_try_alone(struct config_file *f)
 {
     AUTO_JSON struct json_object *names = json_object_new_array(), *failed = json_object_new_object();
@@ -138,6 +152,9 @@ void config_try_alone(struct config_file *f)
     if (out_length(names) > NODES_MAX) {
         config_fault(f, 0, "", "the file names more than %d nodes, which is the limit", NODES_MAX);
         return;
+    }
+    if (f->unlisted != NULL) {
+        excuse_references_to_vms(&a, f->unlisted);
     }
     a.trial = trial_new_from_node_names(names, FEATURE_LEVEL, VOLUME_DIR);
     build_trial_state(&a, f->model, &d);

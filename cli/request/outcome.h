@@ -8,6 +8,9 @@
  * Only the exit status differs from RC_FAILED: this result never appears in a message or document. */
 #define RC_SHUTDOWN_CANCELLED   (-100)
 #define EXIT_SHUTDOWN_CANCELLED 9
+/* Likewise for `config diff --exit-code`, so that a script can tell a difference from a failure. */
+#define RC_CONFIG_DIFFERS   (-101)
+#define EXIT_CONFIG_DIFFERS 10
 
 /* Reports an error about one object: prints it, or keeps it for the JSON or XML document. `object_name` may
  * be NULL. */

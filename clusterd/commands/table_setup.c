@@ -122,10 +122,12 @@ const struct command config_commands[] = {
                 "alerts, sites, replicas, roles, VMs and placement rules. Each VM has its domain XML, "
                 "settings and desired state. Options and settings with default values are omitted.\n\n"
                 "The document includes the passwords of fence devices and alerts. Store it with mode 0600, "
-                "as --output does.",
+                "as --output does, or use --no-secrets. Tokens are never included.",
      .local = true,
      .arg = {{.option = "output", .value = "FILE", .type = ARG_PATH,
-              .help = "write to FILE, with mode 0600"}}},
+              .help = "write to FILE, with mode 0600"},
+             {.option = "no-secrets",
+              .help = "write ******** for each secret; `config apply` then keeps the stored value"}}},
     {.name = "config import", .level = ACCESS_VIEW,
      .summary = "convert a Pacemaker configuration",
      .details = "FILE is the output of `cibadmin --query`, or /var/lib/pacemaker/cib/cib.xml. The domain XML "
@@ -147,13 +149,18 @@ const struct command config_commands[] = {
                 "the checks and limits of the individual commands. Node names are checked only by `clusterctl "
                 "config diff` and `clusterctl config apply`. Examples are in xml/examples in the source tree.",
      .local = true,
-     .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS, .level = ACCESS_VIEW}}},
+     .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS, .level = ACCESS_VIEW},
+             {.option = "keep-unlisted", .level = ACCESS_VIEW,
+              .help = "allow references to VMs that FILE does not define"}}},
     {.name = "config diff",
      .summary = "show what applying a configuration file would change",
      .details = "The file's domain XML first gets the same automatic changes that `clusterctl vm add` makes. "
                 "A file that was just applied therefore shows no differences.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
+             {.option = "keep-unlisted",
+              .help = "leave the VMs that FILE does not define alone, with their replicas and rules"},
+             {.option = "exit-code", .help = "exit with status 10 if there are differences"},
              {.option = "force", .help = "allow guests on the parent bridge of a VLAN, which they can then enter"}}},
     {.name = "config apply",
      .summary = "change the cluster to match a configuration file",
@@ -165,10 +172,14 @@ const struct command config_commands[] = {
                 "about removals, and about changes that can lower protection, such as a lower retention or "
                 "another no_quorum.\n\n"
                 "A VM whose domain XML differs is edited in place, as by `clusterctl vm edit`. If FILE has "
-                "another UUID for its name, the VM is replaced by a new one, and must be stopped.",
+                "another UUID for its name, the VM is replaced by a new one, and must be stopped.\n\n"
+                "A secret that FILE gives as ******** keeps its stored value, and so does an omitted password of a "
+                "fence device or console. Tokens are not changed, unless their role is removed.",
      .local = true,
      .arg = {{.word = "FILE", .type = ARG_FILE, .needed = ALWAYS},
              {.option = "force", .help = "allow guests on the parent bridge of a VLAN, which they can then enter"},
+             {.option = "keep-unlisted",
+              .help = "leave the VMs that FILE does not define alone, with their replicas and rules"},
              {.option = "dry-run", .help = "only show the differences"}}},
     {.name = NULL},
 };

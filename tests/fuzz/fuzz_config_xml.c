@@ -9,6 +9,7 @@
 
 #include "cli/cli.h"
 #include "cli/config/diff.h"
+#include "cli/config/secrets.h"
 #include "tests/fuzz/fuzz_file.h"
 
 /* What is refused is told to people; a sanitizer and libFuzzer write past stdio. */
@@ -30,7 +31,7 @@ static struct json_object *load(struct cli *c, const void *data, size_t size)
     CLEANUP(config_file_fini) struct config_file f;
     struct json_object *model = NULL;
 
-    if (config_read(c, path, &f) == 0 && config_print_faults(c, &f) == 0) {
+    if (config_read(c, path, false, &f) == 0 && config_print_faults(c, &f) == 0) {
         model = json_object_get(f.model);
     }
     if (f.model != NULL) {
@@ -38,6 +39,16 @@ static struct json_object *load(struct cli *c, const void *data, size_t size)
     }
     (void)close(fd);
     return model;
+}
+
+/* The model that the secrets came from has all that the masked one lacks. */
+static void mask_and_restore_secrets(struct json_object *stored, struct json_object *model)
+{
+    AUTO_JSON struct json_object *faults = json_object_new_array();
+
+    config_mask_secrets(model);
+    config_restore_secrets(&(struct config_file){.model = model, .faults = faults}, stored);
+    assert(json_object_array_length(faults) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -53,6 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(text != NULL);
         again = load(&c, text, strlen(text));
         assert(again != NULL);
+        mask_and_restore_secrets(model, again);
         for (const char *const *part = (const char *const[]){"options", "volumes", "fences", NULL}; *part;
              part++) {
             struct json_object *a, *b;
