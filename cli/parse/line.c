@@ -73,7 +73,13 @@ int64_t cli_number(const struct cli *c, const char *name)
         const char *own = a->option != NULL ? a->option : a->word;
 
         if (own != NULL && strcmp(own, name) == 0) {
-            return c->number[command_arg_index(c->command, a)];
+            const unsigned i = command_arg_index(c->command, a);
+            int64_t number = c->number[i];
+
+            if (c->value[i] == NULL && a->dflt != NULL) {
+                (void)value_read_number(a, a->dflt, &number);
+            }
+            return number;
         }
     }
     return 0;

@@ -45,6 +45,7 @@ libservice_a_SOURCES = \
 	clusterd/service/serve_nic.c clusterd/service/serve_vm_edit.h \
 	clusterd/service/serve_role.c \
 	clusterd/service/serve_token.c \
+	clusterd/service/view_token.c \
 	clusterd/service/serve_replace.c \
 	clusterd/service/serve_config.c clusterd/service/serve_config.h \
 	clusterd/service/serve_room.c \

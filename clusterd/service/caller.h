@@ -21,7 +21,7 @@ bool caller_has_only_power(const struct call *c);
 struct token_command {
     char text[TOKEN_POWER_SIZE + 3 * NAME_SIZE];
 };
-/* serve_token.c: the command that replaces the token with a new one. */
+/* view_token.c: the command that replaces the token with a new one. */
 struct token_command token_renewal_command(const struct token *t);
 
 #endif

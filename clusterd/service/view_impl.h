@@ -88,7 +88,7 @@ void view_shutdown_problems(const struct view *v, struct problems *list);
 
 /* view_alert.c */
 void view_alert_problems(const struct view *v, struct problems *list);
-void view_token_problems(const struct view *v, struct problems *list); /* serve_token.c */
+void view_token_problems(const struct view *v, struct problems *list); /* view_token.c */
 /* view_site.c */
 void view_replica_problems(const struct view *v, struct problems *list);
 
