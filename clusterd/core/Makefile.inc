@@ -45,7 +45,11 @@ libcore_a_SOURCES = \
 	clusterd/core/exclusive/exclusive_move.h \
 	clusterd/core/exclusive/move_apply.c \
 	clusterd/core/exclusive/move_decide.c \
-	clusterd/core/explain/describe.c \
+	clusterd/core/explain/describe.c clusterd/core/explain/describe.h \
+	clusterd/core/explain/describe_command.c \
+	clusterd/core/explain/describe_job.c \
+	clusterd/core/explain/describe_vm.c \
+	clusterd/core/explain/describe_node.c \
 	clusterd/core/explain/explain.c clusterd/core/explain/explain.h \
 	clusterd/core/explain/explain_node.c \
 	clusterd/core/explain/explain_remedy.c \

@@ -9,7 +9,7 @@
 #include "core/core.h"
 #include "core/state_edit.h"
 
-/* These are shown as the operator has typed them. Every other kind needs a sentence in describe.c. */
+/* These are shown as the operator has typed them. Every other kind needs a sentence in describe*.c. */
 static const char typed_commands[] =
     " option-set node-drain node-resume node-fence node-confirm-down node-add node-remove node-set node-wake"
     " vm-add vm-remove vm-set vm-start vm-stop vm-reset vm-migrate vm-edit vm-storage vm-hand-over vm-reclaim"
