@@ -383,36 +383,6 @@ static void add_zone_metrics(struct families *f)
 
 /* ---- VMs ---- */
 
-/* Returns the nodes whose host is known to be up, even if its clusterd is down. Their VMs are assumed to
- * be in the last reported state. */
-static node_set nodes_with_host_up(const struct state *s)
-{
-    node_set set = 0;
-
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const struct node *n = state_node(s, id);
-
-        if (n != NULL && n->state != NODE_OFFLINE && n->state != NODE_UNCLEAN &&
-            strcmp(node_state_key(s, n), "awaited") != 0) {
-            set |= NODE_BIT(id);
-        }
-    }
-    return set;
-}
-
-static bool vm_runs_on_any_of_nodes(const struct vm *vm, node_set nodes)
-{
-    for (unsigned i = 0; i < vm->claims; i++) {
-        const struct claim *c = &vm->claim[i];
-
-        if ((nodes & NODE_BIT(c->node)) != 0 &&
-            (c->obs == OBS_RUNNING || (c->obs == OBS_UNKNOWN && c->ran))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void add_failover_sample(void *ctx, const struct vm_forecast *forecast)
 {
     add_sample(ctx, forecast->outcome == VM_RESTARTS, "vm", forecast->vm->name, NULL);
@@ -441,7 +411,6 @@ static void add_vm_counts(struct families *f)
 static void add_vm_metrics(struct families *f)
 {
     const struct state *s = f->v->s;
-    node_set there = nodes_with_host_up(s);
 
     begin_metric_family(
         f, "clusterd_vm_up", "gauge",
@@ -451,7 +420,7 @@ static void add_vm_metrics(struct families *f)
         const struct vm *vm = s->vm[i];
 
         if (vm->wanted == WANT_RUNNING && !vm->suspended) {
-            add_sample(f, vm_runs_on_any_of_nodes(vm, there) && !vm_hangs(s, vm), "vm", vm->name, NULL);
+            add_sample(f, view_vm_is_up(f->v, vm), "vm", vm->name, NULL);
         }
     }
     begin_metric_family(f, "clusterd_vm_ready", "gauge",
@@ -461,8 +430,8 @@ static void add_vm_metrics(struct families *f)
         const struct vm *vm = s->vm[i];
 
         if (vm->wanted == WANT_RUNNING && !vm->suspended) {
-            add_sample(f, vm_runs_on_any_of_nodes(vm, there) && view_vm_is_ready(f->v, vm), "vm", vm->name,
-                       NULL);
+            add_sample(f, view_vm_is_up(f->v, vm) && view_vm_is_ready(f->v, vm, view_vm_state(f->v, vm)),
+                       "vm", vm->name, NULL);
         }
     }
     begin_metric_family(f, "clusterd_vm_can_fail_over", "gauge",
@@ -600,6 +569,7 @@ static uint64_t metric_volume_missing_node_count(const struct volume *vol, node_
 static void add_backup_summaries(struct families *f, int64_t now_ms)
 {
     const struct state *s = f->v->s;
+    g_autofree int64_t *newest_ms = g_new(int64_t, s->vms);
     struct backup_summary summary;
 
     begin_metric_family(
@@ -608,6 +578,7 @@ static void add_backup_summaries(struct families *f, int64_t now_ms)
         "1. VMs without a backup directory or a backup have no sample.");
     for (unsigned i = 0; i < s->vms; i++) {
         backup_summarize(s, s->vm[i], f->v->world.self, now_ms, &summary);
+        newest_ms[i] = summary.newest_ms;
         if (summary.is_known) {
             add_sample(f, 1, "vm", s->vm[i]->name, "state", backup_state_key(summary.state), NULL);
         }
@@ -615,9 +586,8 @@ static void add_backup_summaries(struct families *f, int64_t now_ms)
     begin_metric_family(f, "clusterd_vm_backup_newest_timestamp_seconds", "gauge",
                         "Time of the VM's newest recovery point in any directory.");
     for (unsigned i = 0; i < s->vms; i++) {
-        backup_summarize(s, s->vm[i], f->v->world.self, now_ms, &summary);
-        if (summary.newest_ms != 0) {
-            add_sample(f, (uint64_t)summary.newest_ms / 1000, "vm", s->vm[i]->name, NULL);
+        if (newest_ms[i] != 0) {
+            add_sample(f, (uint64_t)newest_ms[i] / 1000, "vm", s->vm[i]->name, NULL);
         }
     }
 }

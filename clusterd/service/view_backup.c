@@ -276,8 +276,8 @@ static struct json_object *view_backup_request(const struct vm *vm)
     return o;
 }
 
-static struct json_object *view_summary(const struct view *v, const struct vm *vm,
-                                        const struct backup_summary *summary)
+static struct json_object *summary_to_json(const struct view *v, const struct vm *vm,
+                                           const struct backup_summary *summary)
 {
     const struct vm_backup *b = &vm->backup;
     struct json_object *o = json_object_new_object();
@@ -311,7 +311,7 @@ struct json_object *view_backup(const struct view *v, const struct vm *vm)
     struct backup_summary summary;
 
     backup_summarize(v->s, vm, v->world.self, realtime_ms(), &summary);
-    return summary.is_known ? view_summary(v, vm, &summary) : NULL;
+    return summary.is_known ? summary_to_json(v, vm, &summary) : NULL;
 }
 
 struct json_object *view_backup_overview(const struct view *v)
@@ -324,7 +324,7 @@ struct json_object *view_backup_overview(const struct view *v)
 
         backup_summarize(v->s, v->s->vm[i], v->world.self, realtime_ms(), &summary);
         view_put_text(o, "name", v->s->vm[i]->name);
-        view_put(o, "backup", view_summary(v, v->s->vm[i], &summary));
+        view_put(o, "backup", summary_to_json(v, v->s->vm[i], &summary));
         append_json(vms, o);
     }
     view_put(answer, "directories", view_backup_directories(v));

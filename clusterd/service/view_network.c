@@ -56,7 +56,7 @@ struct json_object *view_networks(const struct view *v)
 struct json_object *view_vlans(const struct view *v)
 {
     struct json_object *list = json_object_new_array();
-    const node_set online = view_nodes_online(v->s) & ~view_unreachable_nodes(v);
+    const node_set online = view_nodes_known_online(v);
 
     for (unsigned i = 0; i < v->s->vlans; i++) {
         const struct vlan *vlan = v->s->vlan[i];

@@ -228,11 +228,12 @@ static void put_vm_show_details(const struct view *v, const struct vm *vm, struc
 
 struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full)
 {
+    const struct shown_state state = view_vm_state(v, vm);
     struct json_object *o = json_object_new_object();
 
     view_put_text(o, "name", vm->name);
-    view_put_state(o, view_vm_state(v, vm));
-    view_put_bool(o, "ready", view_vm_is_ready(v, vm));
+    view_put_state(o, state);
+    view_put_bool(o, "ready", view_vm_is_ready(v, vm, state));
     view_put(o, "node", view_node_name(v, vm_where(v->s, vm)));
     view_put(o, "owner", view_node_name(v, vm->owner));
     view_put_text(o, "wanted", vm_wanted_key(vm->wanted));
@@ -335,7 +336,7 @@ static void put_saved_vms(const struct state *s, const struct volume *vol, struc
 struct json_object *view_volume(const struct view *v, const struct volume *vol, bool full)
 {
     struct json_object *o = json_object_new_object();
-    const node_set nodes = view_nodes_online(v->s) & ~view_unreachable_nodes(v);
+    const node_set nodes = view_nodes_known_online(v);
     const node_set online = volume_verified_nodes(vol) & nodes;
 
     view_put_text(o, "name", vol->name);

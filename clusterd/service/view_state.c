@@ -31,6 +31,11 @@ node_set view_unreachable_nodes(const struct view *v)
     return v->quorate ? 0 : ~(v->world.present | own_node(v));
 }
 
+node_set view_nodes_known_online(const struct view *v)
+{
+    return view_nodes_online(v->s) & ~view_unreachable_nodes(v);
+}
+
 struct shown_state view_node_state(const struct view *v, const struct node *n)
 {
     const char *recorded = node_state_key(v->s, n);
@@ -44,12 +49,17 @@ struct shown_state view_node_state(const struct view *v, const struct node *n)
 
 /* ---- VMs ---- */
 
+static bool was_last_reported_running(const struct claim *c)
+{
+    return c->obs == OBS_RUNNING || (c->obs == OBS_UNKNOWN && c->ran);
+}
+
 static const char *last_reported_state(const struct vm *vm)
 {
     const char *state = NULL;
 
     for (const struct claim *c = vm->claim; c < vm->claim + vm->claims; c++) {
-        if (c->obs == OBS_RUNNING || (c->obs == OBS_UNKNOWN && c->ran)) {
+        if (was_last_reported_running(c)) {
             return "running";
         }
         state = c->obs == OBS_PAUSED ? "paused" : state;
@@ -137,9 +147,26 @@ struct shown_state view_vm_state(const struct view *v, const struct vm *vm)
     return recorded;
 }
 
-bool view_vm_is_ready(const struct view *v, const struct vm *vm)
+/* It may be up without its clusterd. */
+static bool host_is_up(const struct state *s, const struct node *n)
 {
-    const char *key = view_vm_state(v, vm).key;
+    return n->state != NODE_OFFLINE && n->state != NODE_UNCLEAN &&
+           strcmp(node_state_key(s, n), "awaited") != 0;
+}
+
+bool view_vm_is_up(const struct view *v, const struct vm *vm)
+{
+    for (const struct claim *c = vm->claim; c < vm->claim + vm->claims; c++) {
+        if (was_last_reported_running(c) && host_is_up(v->s, &v->s->node[c->node])) {
+            return !vm_hangs(v->s, vm);
+        }
+    }
+    return false;
+}
+
+bool view_vm_is_ready(const struct view *v, const struct vm *vm, struct shown_state state)
+{
+    const char *key = state.key;
 
     return vm_is_ready(v->s, vm) &&
            (v->quorate ? strcmp(key, STATE_UNKNOWN) != 0 : strcmp(key, "running") == 0);

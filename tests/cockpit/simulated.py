@@ -86,7 +86,7 @@ class SimulatedPage(Page):
         return self.cluster
 
     def open(self, place="/", user="root", cockpit=287):
-        """Loads the page anew."""
+        """Loads the page again."""
         self.driver.get(f"{self.url}?user={user}&cockpit={cockpit}&load={next(self.loads)}#{place}")
         self.until("the page", lambda: self.all("main *, #notice *"))
 

@@ -183,7 +183,7 @@ static bool expire_grace(void)
     return expired;
 }
 
-/* The core detects the failure and fences by itself. The devices answer simultaneously. */
+/* The core detects the failure and fences automatically. The devices answer simultaneously. */
 static void play_failure(node_set nodes)
 {
     unsigned decided;

@@ -19,7 +19,7 @@
         },
     };
 
-    /** Only one request is under way at a time, which keeps the messages in order. */
+    /** Only one request is in progress at a time, which keeps the messages in order. */
     function flush() {
         if (session && !isSending && outgoing.length > 0) {
             isSending = true;
