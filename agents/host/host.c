@@ -48,7 +48,6 @@ static const struct action {
     {"check-domain", check_domain, F_UNLCK},
     {"check-vlan", vlan_check_request, F_UNLCK},
     {"snapshots", list_vm_snapshots, F_UNLCK},
-    {"size", measure_vm_size, F_UNLCK},
     {"creation", creation_exchange, F_UNLCK},
     {"report", report_collect_part, F_UNLCK},
     {"report-archive", report_write_archive, F_UNLCK},
@@ -63,6 +62,7 @@ static const struct {
     {"certificates", run_periodic_certificate_maintenance},
     {"storage", storage_run_check},
     {"luns", luns_run_check},
+    {"size", print_vm_size},
     {"vlans", vlan_apply_all},
     {"check-paths", paths_check},
     {"repair-paths", paths_repair},
@@ -160,7 +160,7 @@ int main(int argc, char **argv)
     result = json_object_new_object();
     (void)err_set(&err, RC_USAGE,
                   "usage: host inspect|probe|configure|issue|fence-agents|ocf-agents|site-key|life|packages|"
-                  "link|check-domain|check-vlan|snapshots|size|creation|report|report-archive <REQUEST");
+                  "link|check-domain|check-vlan|snapshots|creation|report|report-archive <REQUEST");
     for (size_t i = 0; argc == 2 && i < sizeof actions / sizeof *actions; i++) {
         if (strcmp(argv[1], actions[i].name) == 0) {
             request = read_request(&err);

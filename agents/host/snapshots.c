@@ -2,8 +2,13 @@
  * and in Ceph. */
 #include "host/host.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/ocf.h"
+#include "common/file_io.h"
 #include "common/rc.h"
 #include "disk/rbd_image.h"
 #include "domain/snapshot.h"
@@ -11,6 +16,8 @@
 #include "move/disk_size.h"
 #include "vm/rbd_snapshots.h"
 #include "vm/snapshot_file.h"
+
+#define INPUT_MAX (1u << 20)
 
 static void put_printable(struct json_object *o, const char *key, char *text)
 {
@@ -85,27 +92,43 @@ int list_vm_snapshots(struct json_object *request, struct json_object *result, s
     return rc;
 }
 
-int measure_vm_size(struct json_object *request, struct json_object *result, struct err *err)
+static int sum_disk_sizes(const char *xml, uint64_t *total, struct err *err)
 {
-    const char *xml = get_text(request, "xml");
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
-    uint64_t total = 0;
+    int rc = domain_parse(xml, strlen(xml), "the VM's definition", &d, err);
 
-    if (list_vm_snapshots(request, result, err) != RC_OK ||
-        domain_parse(xml, strlen(xml), "the VM's definition", &d, err) != RC_OK) {
-        return err->rc;
-    }
-    if (get_json(result, "warning") != NULL) {
-        return err_set(err, RC_FAILED, "%s", get_text(result, "warning"));
-    }
-    for (const struct domain_disk *disk = d.disks; disk < d.disks + d.n_disks; disk++) {
-        const uint64_t bytes = disk_is_writable_image(disk) ? disk_size_read(disk).bytes : 0;
+    for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
+        if (disk_is_writable_image(&d.disks[i])) {
+            const uint64_t bytes = disk_size_read(&d.disks[i]).bytes;
 
-        if (bytes == 0 && disk_is_writable_image(disk)) {
-            return err_set(err, RC_FAILED, "cannot read the size of disk %s", disk->target);
+            rc = bytes != 0 ? RC_OK
+                            : err_set(err, RC_FAILED, "cannot read the size of disk %s", d.disks[i].target);
+            *total += bytes;
         }
-        total += bytes;
     }
-    put_int(result, "bytes", (int64_t)total);
-    return RC_OK;
+    return rc;
+}
+
+int print_vm_size(void)
+{
+    AUTO_JSON struct json_object *request = json_object_new_object(), *result = json_object_new_object();
+    CLEANUP(buf_fini) struct buf input = BUF_INIT;
+    char *xml = file_read_bounded(STDIN_FILENO, INPUT_MAX, &input) ? strchr((char *)input.data, '\n') : NULL;
+    struct err err = ERR_INIT;
+    uint64_t bytes = 0;
+
+    if (xml != NULL) {
+        *xml++ = '\0';
+        put_text(request, "volume_dir", (const char *)input.data);
+        put_text(request, "xml", xml);
+    }
+    if (list_vm_snapshots(request, result, &err) != RC_OK ||
+        sum_disk_sizes(get_text(request, "xml"), &bytes, &err) != RC_OK) {
+        return ocf_fail(OCF_ERR_GENERIC, "%s", err.msg);
+    }
+    if (get_json(result, "warning") != NULL) { /* the list is incomplete */
+        return ocf_fail(OCF_ERR_GENERIC, "%s", get_text(result, "warning"));
+    }
+    printf("%" PRIu64 " %zu\n", bytes, list_length(get_json(result, "snapshots")));
+    return 0;
 }

@@ -1,10 +1,10 @@
 #include "shell/vm/sizes.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "common/helper_reply.h"
-#include "common/json_access.h"
+#include "common/cleanup.h"
 #include "core/quota.h"
 #include "core/state_edit.h"
 #include "core/vm/images.h"
@@ -49,16 +49,21 @@ static uint64_t sizes_next_ms(const void *module)
     return m->vm[0] != '\0' ? m->runs->base->now : m->needs_round ? m->round_ms : NEVER;
 }
 
+/* agents/host/host.h has the request and the output. */
 static void start_measurement(struct sizes *m, const struct vm *vm)
 {
-    AUTO_JSON struct json_object *request = json_object_new_object();
+    const char *volume_dir = m->runs->base->cfg.volume_dir,
+               *xml = vm_next_counts(vm) ? vm->next->xml : vm->xml;
     struct run_spec spec = {.agent = "host", .action = "size", .timeout_ms = TIMEOUT_MS};
-    struct run *r = run_new(m->runs, RUN_SIZE);
+    CLEANUP(buf_fini) struct buf request = BUF_INIT;
+    struct run *r;
 
-    put_text(request, "xml", vm_next_counts(vm) ? vm->next->xml : vm->xml);
-    put_text(request, "volume_dir", m->runs->base->cfg.volume_dir);
-    spec.request = json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN);
+    buf_raw(&request, volume_dir, strlen(volume_dir));
+    buf_u8(&request, '\n');
+    buf_raw(&request, xml, strlen(xml) + 1);
+    spec.request = (const char *)request.data;
     m->disks = quota_hash_disks(vm);
+    r = request.failed ? NULL : run_new(m->runs, RUN_SIZE);
     if (r != NULL && run_program(m->runs, r, &spec, &(struct params){}) != 0) {
         run_free(m->runs, r);
         m->needs_round = true;
@@ -95,29 +100,27 @@ static void on_event_applied(void *module, const struct event *e)
     }
 }
 
-static bool propose_size(struct sizes *m, const struct run *r, struct json_object *result)
+static bool propose_size(struct sizes *m, const struct run *r, const char *output)
 {
     CLEANUP(event_fini) struct event e;
+    char *rest;
+    const uint64_t bytes = strtoull(output, &rest, 10), snapshots = strtoull(rest, &rest, 10);
 
     event_init(&e, EV_VM_SIZE);
     text_copy(e.subject, sizeof e.subject, m->vm);
     e.node = m->runs->base->cfg.self;
     e.index = r->index;
     e.num = m->disks;
-    return event_putf(&e, "disk_bytes", "%" PRIu64, json_object_get_uint64(get_json(result, "bytes"))) == 0 &&
-           event_putf(&e, "snapshots", "%zu", list_length(get_json(result, "snapshots"))) == 0 &&
-           propose_event(m->proposals, &e, 0) == 0;
+    return *rest == '\n' && event_putf(&e, "disk_bytes", "%" PRIu64, bytes) == 0 &&
+           event_putf(&e, "snapshots", "%" PRIu64, snapshots) == 0 && propose_event(m->proposals, &e, 0) == 0;
 }
 
 static void report_size(void *module, struct run *r, const struct run_result *res)
 {
     struct sizes *m = module;
-    AUTO_JSON struct json_object *result = NULL;
-    struct err err = ERR_INIT;
 
-    if (!helper_reply_parse(res->output, &result, &err) || result == NULL || !propose_size(m, r, result)) {
-        base_log(m->runs->base, LOG_L_DEBUG, "cannot measure the disks of VM '%s': %s", m->vm,
-                 err.rc != 0 ? err.msg : res->reason);
+    if (!res->started || res->timed_out || res->code != 0 || !propose_size(m, r, res->output)) {
+        base_log(m->runs->base, LOG_L_DEBUG, "cannot measure the disks of VM '%s': %s", m->vm, res->reason);
         m->needs_round = true;
         m->round_ms = m->runs->base->now + RETRY_MS;
     }
