@@ -7,7 +7,7 @@ EXTRA_DIST += tests/bench/backups.py tests/bench/catch_up.py tests/bench/interfa
 noinst_PROGRAMS += tests/bench/core
 tests_bench_core_SOURCES = tests/bench/core.c tests/bench/model.c tests/bench/model.h
 tests_bench_core_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS)
-tests_bench_core_LDADD = libservice.a libjson.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(JSON_LIBS)
+tests_bench_core_LDADD = $(tests_cli_cluster_LDADD)
 noinst_PROGRAMS += tests/bench/balance
 tests_bench_balance_SOURCES = tests/bench/balance.c tests/bench/model.c tests/bench/model.h \
 	tests/bench/workload.c tests/bench/workload.h
