@@ -31,7 +31,7 @@ struct credentials {
 
 static void credentials_fini(struct credentials *c)
 {
-    for (unsigned i = 0; i < c->length; i++) {
+    for (unsigned i = 0; c->chain != NULL && i < c->length; i++) {
         gnutls_pcert_deinit(&c->chain[i]);
     }
     gnutls_free(c->chain);
@@ -64,13 +64,12 @@ int certificate_retrieve(gnutls_session_t, const struct gnutls_cert_retr_st *, g
         gnutls_privkey_import_x509_raw(c.key, &pem, GNUTLS_X509_FMT_PEM, NULL, 0) < 0) {
         return -1;
     }
-    *chain = c.chain;
-    *length = c.length;
-    *key = c.key;
+    *chain = STEAL(c.chain);
+    *length = count;
+    *key = STEAL(c.key);
     *ocsp = NULL;
     *ocsp_length = 0;
     *flags = GNUTLS_CERT_RETR_DEINIT_ALL;
-    c = (struct credentials){};
     return 0;
 }
 

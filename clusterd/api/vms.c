@@ -323,7 +323,8 @@ void vms_remove(struct api_request *request, struct api_reply *reply)
         rc = run_step(&s, "vm stop", new_flags("force", true, "yes", true));
     }
     if (rc == 0 &&
-        run_step(&s, "vm remove", new_flags("disks", has_flag(request, "disks"), "yes", true)) == 0) {
+        run_step(&s, "vm remove", new_flags("disks", has_flag(request, "disks"), "yes", true)) == 0 &&
+        request->wait_s > 0) {
         put_text(s.output, "removed", s.vm);
     }
     api_reply_outcome(request, reply, s.output, &s.err);

@@ -80,7 +80,7 @@ class Api:
         self.tls.verify_flags |= ssl.VERIFY_X509_STRICT
 
     def add_token(self, name, role, *options):
-        return self.cluster.json("token", "add", name, "--role", role, "--expires", "1d", *options)["token"]
+        return self.cluster.json("token", "add", name, "--role", role, *options)["token"]
 
     def connect(self, source=None):
         """Each connection has another source address by default, so that failed logins do not add up."""
@@ -116,7 +116,8 @@ def validate(document, schema, value):
 
 
 def check_reply(document, method, path, reply):
-    template = next(key for key in document["paths"] if re.fullmatch(key.replace("{name}", "[^/]+"), path.split("?")[0]))
+    path = path.split("?")[0]
+    template = next(key for key in document["paths"] if re.fullmatch(key.replace("{name}", "[^/]+"), path))
     responses = document["paths"][template][method.lower()]["responses"]
     response = (responses.get(str(reply.status)) or responses["2XX"] if reply.status < 300
                 else document["components"]["responses"]["Failure"])

@@ -64,6 +64,7 @@ static void handle(void *unused, const char *data, size_t len, uint64_t request,
     (void)unused;
     (void)g_strlcpy(client.login, "root", sizeof client.login); /* whoever runs the tests */
     identity_fill_context(identity, &client, "node1", &ctx);
+    ctx.runs_workers = script.runs_workers;
     if (script.dies) {
         _exit(0);
     }

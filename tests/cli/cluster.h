@@ -38,7 +38,7 @@ struct script {
     uint32_t lacks; /* a bit for each host without storage for new volumes */
     uint32_t late;  /* its volume agents do not finish */
     char fail_action[32], fail_reason[256], left[256];
-    bool keeps_failing, garbage, dies;
+    bool keeps_failing, garbage, dies, runs_workers;
     bool checks_pass;
     char packages[512];    /* the members of each host's list of packages, as JSON */
     char details[512];     /* the lines of each VM's details */

@@ -29,6 +29,7 @@
  *   late N      host N's volume agents do not finish; 0: they do again
  *   unknown REQUEST…   the daemon does not know this request
  *   upgrade N   host N boots with the present release      later MS   the wall clocks advance
+ *   workers  the daemon accepts creations from now on, although its agents create nothing
  *   die  at the next request, before it is answered
  *   quit
  *
@@ -207,6 +208,8 @@ static void command(char *line, GMainLoop *loop)
         script.garbage = true;
     } else if (strcmp(word, "die") == 0) {
         script.dies = true;
+    } else if (strcmp(word, "workers") == 0) {
+        script.runs_workers = true;
     } else if (rest != NULL) {
         order_with_argument(word, rest);
     }
