@@ -113,6 +113,8 @@ export async function newVm() {
         return {
             1: {help: `It must match ${owned().flatMap((role) => role.vms).join(", ")}.`},
             "--image": {label: "Template", help: null, offered: ownChoices("templates"), required: true},
+            ...Object.fromEntries(["--memory", "--cpus", "--disk"]
+                .map((id) => [id, {example: "as the template", help: null}])),
             "--network": {offered: [...ownChoices("networks"), {value: "none"}], example: "automatic"},
             "--storage": {offered: ownChoices("volumes"), example: "automatic"},
         };

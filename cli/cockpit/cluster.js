@@ -26,7 +26,7 @@ import {volume} from "./view_volume.js";
 /** @type {View[]} */
 const views = [overview, vms, volumes, networks, rules, backups, replicas, alerts, updates, recoveries,
     availability, events, setup, vm, node, volume];
-const ownersViews = [overview, vms, events, vm];
+const ownersViews = [overview, vms, availability, events, vm];
 const permittedViews = () => (isOnlyOwner() ? ownersViews : views);
 
 const page = /** @type {HTMLElement} */ (document.getElementById("page"));

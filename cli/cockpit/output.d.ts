@@ -698,11 +698,11 @@ interface Grant {
     networks?: string[] | null;
     /** Only the level own has these and the following. */
     volumes?: string[] | null;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     memory?: number;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     cpus?: number;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     disk?: number;
     used?: QuotaUse;
     /** Null for root and the group clusterd. */
@@ -1619,11 +1619,11 @@ interface Rights {
     networks?: string[] | null;
     /** Only the level own has these and the following. */
     volumes?: string[] | null;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     memory?: number;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     cpus?: number;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     disk?: number;
     used?: QuotaUse;
 }
@@ -1638,11 +1638,11 @@ interface Role {
     networks?: string[] | null;
     /** Only the level own has these and the following. */
     volumes?: string[] | null;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     memory?: number;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     cpus?: number;
-    /** The quotas, of which 0 is no limit. Sizes are in bytes. */
+    /** The quotas; 0 means unlimited. Sizes are in bytes. */
     disk?: number;
     used?: QuotaUse;
     name: string;

@@ -22,6 +22,6 @@ export function ownQuotas() {
         const {grants} = owned()[0] ? await call("role", "mine").catch(() => ({grants: []})) : {grants: []};
 
         lines.replaceChildren(...grants.filter(({used}) => used)
-            .map((grant) => element("p", {class: "note"}, `Role ${grant.role} uses: ${quotaText(grant)}`)));
+            .map((grant) => element("p", {}, `Role ${grant.role} uses: ${quotaText(grant)}`)));
     })};
 }

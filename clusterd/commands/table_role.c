@@ -47,6 +47,7 @@ static const struct {
     {"status news", "after"},
     {"node list", ""},
     {"events", "follow,since_ms,vm,search,after_index,before_index,limit"},
+    {"availability", "month,since_ms,tag,html,until_ms,after"},
     {"metrics", "output"},
     {"load", "vm,hour"},
     {"explain vm", "vm"},

@@ -23,7 +23,7 @@ struct role {
     char group[ROLE_GROUP_SIZE]; /* a name, which each node resolves; empty: only tokens have the role */
     uint32_t level;              /* enum role_level */
     char vms[ROLE_VMS_SIZE];     /* patterns, such as "web*,db1"; empty: all VMs */
-    /* Only with the level own: lists of names, and quotas, of which 0 is no limit. */
+    /* Only with the level own: lists of names, and quotas, where 0 means unlimited. */
     char templates[ROLE_LIST_SIZE], networks[ROLE_LIST_SIZE], volumes[ROLE_LIST_SIZE];
     uint64_t memory, disk; /* bytes */
     uint32_t cpus;

@@ -60,8 +60,7 @@ static bool is_hidden_name(const struct view *v, const GString *before, const ch
            !has_word(get_text(v->sight, "request"), word);
 }
 
-/* Returns true if the string has changed. */
-static bool mask_string(const struct view *v, struct json_object *string)
+bool sight_mask_string(const struct view *v, struct json_object *string)
 {
     g_autoptr(GString) masked = g_string_new(NULL);
     bool has_changed = false;
@@ -101,7 +100,7 @@ static bool is_hint(const char *key)
 static bool mask_tree(const struct view *v, const char *key, struct json_object *value)
 {
     if (json_object_is_type(value, json_type_string)) {
-        return (is_sentence(key) || is_hint(key)) && mask_string(v, value);
+        return (is_sentence(key) || is_hint(key)) && sight_mask_string(v, value);
     }
     for (size_t i = 0; i < list_length(value); i++) {
         (void)mask_tree(v, key, json_object_array_get_idx(value, i));
@@ -178,7 +177,7 @@ void sight_begin(struct call *c)
     put_json(c->ctx->sights, key_of(c->request).text, c->view.sight);
 }
 
-struct json_object *sight_of_request(const struct request_ctx *ctx, uint64_t request)
+static struct json_object *sight_of_request(const struct request_ctx *ctx, uint64_t request)
 {
     return get_json(ctx->sights, key_of(request).text);
 }

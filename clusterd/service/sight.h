@@ -17,8 +17,8 @@ void sight_begin(struct call *c);
 /* Limits a complete answer, which may be an error, if the request has a sight; then drops that. `answer` is
  * NULL if another program has written it, which knows only the VM that it was asked about. */
 void sight_end(struct request_ctx *ctx, uint64_t request, struct json_object *answer);
-/* For a handler that answers later with a new view. Returns NULL if the caller sees all VMs. */
-struct json_object *sight_of_request(const struct request_ctx *ctx, uint64_t request);
+/* Masks the hidden VMs in a JSON string. Returns true if it has changed. */
+bool sight_mask_string(const struct view *v, struct json_object *string);
 
 /* view_owner.c: removes from the result of a command what is not about the VMs in v->sight. */
 void view_reduce_for_owner(const struct view *v, const char *command, struct json_object *result);

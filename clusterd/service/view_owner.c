@@ -4,6 +4,7 @@
 #include <glib.h>
 #include <string.h>
 
+#include "common/availability.h"
 #include "core/state_edit.h"
 #include "service/view_impl.h"
 
@@ -178,7 +179,7 @@ static void reduce_news(const struct view *v, struct json_object *news)
     }
 }
 
-/* ---- events and metrics ---- */
+/* ---- events, metrics and availability ---- */
 
 static bool is_own_event(const struct view *v, struct json_object *event)
 {
@@ -207,6 +208,20 @@ static void reduce_metrics(const struct view *v, struct json_object *result)
     (void)keep_items(v, result, "metrics", is_own_family);
 }
 
+static void reduce_availability(const struct view *v, struct json_object *page)
+{
+    struct json_object *vms = keep_items(v, page, "vms", is_own_vm);
+
+    for (size_t i = 0; i < list_length(vms); i++) {
+        struct json_object *states = get_json(json_object_array_get_idx(vms, i), "states");
+
+        for (size_t k = 0; k < list_length(states); k++) {
+            (void)sight_mask_string(
+                v, json_object_array_get_idx(json_object_array_get_idx(states, k), SPAN_TEXT));
+        }
+    }
+}
+
 /* An owner's other requests are about one of its VMs or operations (commands/table_role.c). */
 void view_reduce_for_owner(const struct view *v, const char *command, struct json_object *result)
 {
@@ -216,7 +231,7 @@ void view_reduce_for_owner(const struct view *v, const char *command, struct jso
     } reducers[] = {
         {"status", reduce_status},       {"status news", reduce_news}, {"node list", reduce_nodes},
         {"vm list", reduce_vms},         {"vm show", reduce_vm},       {"events", reduce_events},
-        {"ops list", reduce_operations}, {"metrics", reduce_metrics},
+        {"ops list", reduce_operations}, {"metrics", reduce_metrics},  {"availability", reduce_availability},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(reducers); i++) {

@@ -37,7 +37,7 @@ static const struct right {
     {"network list", ACCESS_VIEW, ""},
     {"network vlan list", ACCESS_VIEW, ""},
     {"node drain plan", ACCESS_VIEW,
-     "nodes by_ms ignore_uplink until=boot mode=live|quick blocked=wait|quick|shutdown"},
+     "nodes by_ms ignore_uplink override_hook until=boot mode=live|quick blocked=wait|quick|shutdown"},
     {"node list", ACCESS_VIEW, ""},
     {"node show", ACCESS_VIEW, "node"},
     {"ops list", ACCESS_VIEW, "all"},
@@ -55,7 +55,8 @@ static const struct right {
     {"token list", ACCESS_VIEW, ""},
     {"vm backup overview", ACCESS_VIEW, ""},
     {"vm list", ACCESS_VIEW, "node only=down|dependent|templates"},
-    {"vm migrate plan", ACCESS_VIEW, "vms to storage disks keep reuse limit ignore_uplink mode=live|quick"},
+    {"vm migrate plan", ACCESS_VIEW,
+     "vms to storage disks keep reuse limit ignore_uplink override_hook mode=live|quick"},
     {"vm show", ACCESS_VIEW, "vm brief"},
     {"vm power", ACCESS_VIEW, "vm"},
     {"volume list", ACCESS_VIEW, "available"},
@@ -85,6 +86,7 @@ static const struct right {
 static const struct {
     const char *command, *keys;
 } owner_rights[] = {
+    {"availability", "since_ms until_ms after"},
     {"creation order", OWNER_CREATION " op"},
     {"creation request", OWNER_CREATION},
     {"events", "since_ms vm search after_index before_index limit"},

@@ -445,9 +445,11 @@ def test_an_owner_sees_and_changes_only_its_vms(page):
     show(page, "/", THREE + "clusterctl role add web --group webops --level own --vms 'web*' --templates base "
          "--networks bridge:br1 --memory 2G", "wendy")
     page.see("memory 1 GiB of 2 GiB")
-    assert [tab.text for tab in page.all("#header nav a") if tab.is_displayed()] == ["Overview", "VMs", "Events"]
-    for place, text in (("/", "node1"), ("/vms", "web2"), ("/events", "web1"), ("/vm/web1", "Protection"),
-                        ("/vm/web1/snapshots", "Take snapshot"), ("/vm/web1/hardware", "Add interface")):
+    assert [tab.text for tab in page.all("#header nav a") if tab.is_displayed()] == [
+        "Overview", "VMs", "Availability", "Events"]
+    for place, text in (("/", "node1"), ("/vms", "web2"), ("/events", "web1"), ("/availability", "web1"),
+                        ("/vm/web1", "Protection"), ("/vm/web1/snapshots", "Take snapshot"),
+                        ("/vm/web1/hardware", "Add interface")):
         page.go(place)
         page.see(text)
         assert "db1" not in page.text("body") and not page.all(".trouble"), place
