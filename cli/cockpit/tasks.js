@@ -16,7 +16,8 @@ const INCIDENTS = new Set(["node-up", "node-lost", "node-left", "node-stopped", 
     "guest-failure", "missing"]);
 
 /** Entries without an operation ID that continue the latest task of another kind: the same user's, or the same VM's. */
-const CONTINUES = new Map([["create", "create"], ["vm-hold", "create"], ["backup-report", "backup"]]);
+const CONTINUES = new Map([["create", "create"], ["vm-hold", "create"], ["backup-report", "backup"],
+    ["backup-hook", "backup"]]);
 
 /** @typedef {{entries: ClusterEvent[], operation?: Operation}} Task */
 

@@ -131,9 +131,9 @@ tests_agents_test_imagelock_LDFLAGS = -Wl,--wrap=fcntl
 tests_agents_test_imagelock_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/agents/test_guest_agent
-tests_agents_test_guest_agent_SOURCES = tests/agents/test_guest_agent.c
-tests_agents_test_guest_agent_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS)
-tests_agents_test_guest_agent_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(VIRT_LIBS)
+tests_agents_test_guest_agent_SOURCES = tests/agents/test_guest_agent.c agents/vm/app_answer.c
+tests_agents_test_guest_agent_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(VIRT_CFLAGS) $(JSON_CFLAGS)
+tests_agents_test_guest_agent_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(VIRT_LIBS) $(JSON_LIBS)
 
 TESTS += tests/agents/drbd tests/agents/fence-passwords tests/agents/processors tests/agents/sources
 EXTRA_DIST += tests/agents/drbd tests/agents/fence-passwords tests/agents/processors tests/agents/sources

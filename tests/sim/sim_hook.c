@@ -20,12 +20,19 @@ static bool always_hangs(int vm)
 
 /* ---- the operator and the backups ---- */
 
-static void set_hook(struct event *e, int vm)
+static void put_settings(struct event *e, int vm)
 {
-    e->kind = EV_CMD_VM_SET;
     event_put(e, "hook", "agent:/hook");
     event_putf(e, "hook_timeout_ms", "%d", TIMEOUT_MS);
     event_put(e, "on_hook_failed", !always_hangs(vm) && chance(400) ? "refuse" : "continue");
+}
+
+/* In other seeds, the VMs may be added before the cluster has the feature level. */
+void hook_set_up_vm(struct event *e, int vm)
+{
+    if (is_played() && !sim.mixed_builds && !sim.creates) {
+        put_settings(e, vm);
+    }
 }
 
 /* Many of these backups never report their capture, as if they had died. */
@@ -44,7 +51,7 @@ bool hook_wish(struct event *e, const struct host *h)
     const struct vm *vm;
     int i;
 
-    if (!is_played() || st->level < HOOK_LEVEL || !chance(400)) {
+    if (!is_played() || st->level < HOOK_LEVEL || !chance(250)) {
         return false;
     }
     i = (int)draw((uint64_t)sim.vms);
@@ -54,7 +61,8 @@ bool hook_wish(struct event *e, const struct host *h)
     }
     text_copy(e->subject, sizeof e->subject, vm->name);
     if (vm->set.hook[0] == '\0') {
-        set_hook(e, i);
+        e->kind = EV_CMD_VM_SET;
+        put_settings(e, i);
     } else if (chance(vm->hook.work == HOOK_BACKUP && vm->hook.step != HOOK_IDLE ? 800 : 150)) {
         call_for_backup(e, vm);
     } else {

@@ -4,6 +4,7 @@
 
 #include "sim.h"
 
+void hook_set_up_vm(struct event *e, int vm);
 /* The operator sets a hook or migrates a VM that has one, or a backup calls it. False: not now. */
 bool hook_wish(struct event *e, const struct host *h);
 /* The agent action `hook`, and its parameter of that name. */

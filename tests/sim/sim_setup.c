@@ -4,6 +4,7 @@
 #include "core/fence/health.h"
 #include "core/fence/verify.h"
 #include "sim_action.h"
+#include "sim_hook.h"
 #include "sim_load.h"
 #include "sim_operator.h"
 #include "sim_room.h"
@@ -172,6 +173,7 @@ void setup_vm(struct event *e, int i)
     event_put(e, "restart_limit", sim.mixed_builds || sim.creates ? "1000" : "2");
     event_putf(e, "cpus", "%u", (unsigned)between(1, 4));
     event_put(e, "on_guest_shutdown", chance(200) ? "restart" : "stay");
+    hook_set_up_vm(e, i);
     images_define(xml, sizeof xml, set, 0);
     event_set_text(e, xml);
 }

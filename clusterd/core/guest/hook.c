@@ -209,7 +209,7 @@ int cmd_backup_hook(struct apply *a)
 
 /* ---- the timer ---- */
 
-/* An operation ends by itself (L2), but a backup's process can die unnoticed. */
+/* Every operation ends (L2), but a backup's process can die unnoticed. */
 static bool needs_timer(const struct vm *vm)
 {
     return hook_is_active(vm) && (vm->hook.step != HOOK_PREPARED || vm->hook.work == HOOK_BACKUP);
