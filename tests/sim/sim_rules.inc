@@ -4,6 +4,10 @@
  * not rare (seen less than 40 times in 2,000 seeds). A * stands for anything, and | separates alternatives, such as
  * the two texts of a WORDING(). The first row that fits counts.
  */
+{"hook-call call: the guest prepares for operation # (*)", false},
+{"op-end *the hook _ failed: *", true},
+{"deadline: hook timer expired *", true},
+{"hook-call rejected: *|hook-result rejected: *|backup-hook rejected: *", true},
 {"outage-over the: no VM is down because of it any more", false},
 {"outage-over the: no VM is down because of it any more, but * still off", false},
 {"deadline: alert timer expired (delay before an alert's next delivery)", false},
