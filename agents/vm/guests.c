@@ -103,7 +103,7 @@ static void ping_guest_and_print_status(struct ping_queue *a, virConnectPtr conn
     bool silent = word != NULL && strcmp(word, "silent") == 0;
     uint64_t disks = 0, sent = 0, picture = silent ? screen_checksum(conn, dom) : 0;
 
-    if (silent) {
+    if (word != NULL && strcmp(word, "answers") != 0) {
         count_guest_io(dom, &disks, &sent);
     }
     if (word != NULL) {

@@ -99,7 +99,7 @@ static int show_report(struct cli *c, const struct availability_report *report)
     }
     rc = cli_flag(c, "html") ? write_html(c, report, cli_value(c, "html")) : 0;
     if (rc == 0 && (c->json || c->xml)) {
-        document = availability_to_json(report);
+        document = availability_to_json(report, c->json);
         (void)output_document(c, document, "availability");
     } else if (rc == 0) {
         availability_print(report);

@@ -98,10 +98,12 @@ static int64_t gaps_before_ms(const struct availability_report *r, int64_t time_
 
 /* ---- reading a page ---- */
 
-/* Equal texts get the same address. */
+/* Removes control characters. Equal texts get the same address. */
 static const char *keep_text(struct availability_report *r, const char *text)
 {
-    return g_string_chunk_insert_const(r->texts, text != NULL ? out_clean(text) : "");
+    g_autofree char *line = g_strdelimit(g_strdup(text != NULL ? text : ""), "\t\n\r", ' ');
+
+    return g_string_chunk_insert_const(r->texts, out_clean(line));
 }
 
 static int64_t get_column(struct json_object *row, enum span_column column)

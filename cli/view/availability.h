@@ -84,7 +84,8 @@ void availability_print(const struct availability_report *r);
 
 /* ---- availability_json.c, availability_html.c; the caller owns the results ---- */
 
-struct json_object *availability_to_json(const struct availability_report *r);
+/* With `is_only_printed`, which is much faster, the lists of outages cannot be read from the document. */
+struct json_object *availability_to_json(const struct availability_report *r, bool is_only_printed);
 GString *availability_to_html(const struct availability_report *r);
 
 #endif

@@ -222,6 +222,14 @@ static void a_wildly_wrong_clock_deletes_nothing(void **unused G_GNUC_UNUSED)
     expect_gap(GAP_CLOCK, 8000, HOUR_MS + 2000);
 }
 
+static void a_clock_that_falls_back_into_a_short_gap_deletes_nothing(void **unused G_GNUC_UNUSED)
+{
+    step_clock(1000, MINUTE_MS);
+    add_outage("a", 5 * DAY_MS, 5 * DAY_MS + 1000);
+    record_add(&h, NOTES(at(2000)));
+    assert_int_equal(read_report(0, 6 * DAY_MS)->ms[AVAILABILITY_UNPLANNED], 1000);
+}
+
 static void a_flapping_vm_takes_few_rows_and_keeps_its_totals(void **unused G_GNUC_UNUSED)
 {
     const int64_t outages = 5 * 60;
@@ -282,18 +290,23 @@ static void the_oldest_spans_yield_to_the_size_limit(void **unused G_GNUC_UNUSED
     assert_int_equal(g_array_index(report.gaps, struct report_gap, 0).cause, GAP_PRUNED);
 }
 
-static void texts_stay_text_in_the_page(void **unused G_GNUC_UNUSED)
+static void texts_stay_text_in_html_and_json(void **unused G_GNUC_UNUSED)
 {
     struct availability_note note = DOWN("a");
     g_autoptr(GString) html = NULL;
+    AUTO_JSON struct json_object *document = NULL;
+    struct json_object *detail = NULL;
 
-    (void)g_strlcpy(note.vm.detail, "<b>\"5%s\"</b>\xff", sizeof note.vm.detail);
+    (void)g_strlcpy(note.vm.detail, "<b>\"5%s\"</b>\\\n\1\xff", sizeof note.vm.detail);
     add_at(1000, note);
     (void)read_report(0, 2000);
     html = availability_to_html(&report);
     assert_non_null(strstr(html->str, "&lt;b&gt;&quot;5%s&quot;&lt;/b&gt;"));
     assert_null(strstr(html->str, "<b>"));
     assert_true(g_utf8_validate(html->str, -1, NULL));
+    document = availability_to_json(&report, false);
+    assert_int_equal(json_pointer_get(document, "/vms/0/outages/0/detail", &detail), 0);
+    assert_true(g_str_has_prefix(json_object_get_string(detail), "<b>\"5%s\"</b>\\ "));
 }
 
 int main(void)
@@ -307,11 +320,12 @@ int main(void)
         T(a_tag_counts_each_vm_only_while_it_has_the_tag),
         T(an_outage_keeps_its_length_when_the_clock_steps),
         T(a_wildly_wrong_clock_deletes_nothing),
+        T(a_clock_that_falls_back_into_a_short_gap_deletes_nothing),
         T(a_flapping_vm_takes_few_rows_and_keeps_its_totals),
         T(daily_backups_take_few_rows_and_keep_the_greatest_ages),
         T(a_year_is_kept_and_older_time_is_unknown),
         T(the_oldest_spans_yield_to_the_size_limit),
-        T(texts_stay_text_in_the_page),
+        T(texts_stay_text_in_html_and_json),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,6 +12,7 @@
 #include "core/state_edit.h"
 #include "journal/internal.h"
 #include "shell/vm/stalls.h"
+#include "core/guest/boot.h"
 #include "tests/unit/shell_kit.h"
 
 /* ----------------------------------------------------------------------------------------------- inventory
@@ -700,6 +701,50 @@ static void a_guest_hangs_only_after_several_silent_looks(void **state)
     kit_close(&k);
 }
 
+static void answer_guest_checks(struct kit *k, unsigned minutes, const char *output)
+{
+    for (unsigned i = 0; i < 2 * minutes; i++) {
+        kit_pass(k, 30000);
+        kit_end(k, kit_find(k, "inventory"), 0, RUNS);
+        kit_end(k, kit_find(k, "monitor"), 0, "size_bytes: 10\nfree_bytes: 5\n");
+        kit_end(k, kit_find(k, "guests"), 0, output);
+    }
+}
+
+/* Starts the VM "web", whose guest agent has answered in an earlier run. */
+static const struct vm *start_vm_that_had_an_agent(struct kit *k, const char *xml)
+{
+    struct vm *vm;
+
+    kit_add_vm(k);
+    vm = state_vm(shell_state(k->sh), "web");
+    free(vm->xml);
+    vm->xml = strdup(xml);
+    vm->has_agent = true;
+    kit_end(k, kit_find(k, "start"), 0, "state: running\n");
+    return vm;
+}
+
+static void a_removed_guest_agent_is_no_longer_awaited(void **state)
+{
+    const struct vm *vm;
+    struct kit k;
+
+    (void)state;
+    vm = start_vm_that_had_an_agent(&k, "<domain/>");
+    kit_pass(&k, 2500);
+    assert_true(vm_is_ready(shell_state(k.sh), vm));
+    kit_close(&k);
+
+    vm = start_vm_that_had_an_agent(&k, "<domain><target name='org.qemu.guest_agent.0'/></domain>");
+    answer_guest_checks(&k, 12, "guest " UUID " closed 5 3 0\n");
+    assert_false(vm_is_ready(shell_state(k.sh), vm)); /* it may hang in its boot */
+    answer_guest_checks(&k, 1, "guest " UUID " closed 5 40 0\n");
+    assert_true(vm_is_ready(shell_state(k.sh), vm));
+    assert_int_equal(vm->check.boot.took_ms, 0);
+    kit_close(&k);
+}
+
 /* The coordinator's clock is three hours behind when a drain is scheduled, and is then corrected. */
 static void a_scheduled_operation_follows_the_wall_clock(void **state)
 {
@@ -846,6 +891,7 @@ int main(void)
         cmocka_unit_test(an_older_build_does_not_start_on_a_newer_store),
         cmocka_unit_test(what_is_refused_for_ever_is_tried_ever_less),
         cmocka_unit_test(a_guest_hangs_only_after_several_silent_looks),
+        cmocka_unit_test(a_removed_guest_agent_is_no_longer_awaited),
         cmocka_unit_test(a_scheduled_operation_follows_the_wall_clock),
         cmocka_unit_test(a_pause_is_no_longer_than_asked_for),
     };

@@ -1,6 +1,7 @@
 /* The store in its thread, on a disk whose fsyncs hang or fail. */
 #include "adapters/store/worker.h"
 #include "common/rc.h"
+#include "ports/availability.h"
 #include "tests/unit/store_kit.h"
 
 #include <errno.h>
@@ -415,6 +416,53 @@ static void a_read_times_out_on_a_hung_disk(void **state)
     model_fini(m);
 }
 
+struct page_reading {
+    unsigned answers, vms;
+    int rc;
+};
+
+static void on_page(void *ctx, int rc, const struct availability_page *page)
+{
+    struct page_reading *r = ctx;
+
+    *r = (struct page_reading){r->answers + 1, rc == 0 ? page->vms->len : 0, rc};
+}
+
+static struct page_reading read_availability(void)
+{
+    struct page_reading r = {};
+
+    port.availability_read(port.ctx,
+                           &(struct availability_query){.until_ms = 2000, .done = on_page, .ctx = &r});
+    run_until(&r.answers, 1);
+    return r;
+}
+
+static void notes_survive_the_end_and_their_read_has_a_deadline(void **state)
+{
+    const struct availability_note notes[] = {
+        {.kind = NOTE_BASELINE, .at = {.term = 1, .index = 5, .time_ms = 1000}},
+        {.kind = NOTE_VM, .vm = {.uuid = "1", .tracks = TRACK_BIT(TRACK_NAME), .name = "web1"}}};
+    uint8_t *blob;
+
+    (void)state;
+    start(LONG_MS);
+    assert_int_equal(port.availability_add(port.ctx, notes, 2), 0);
+    end();
+    start(LONG_MS);
+    assert_int_equal(read_availability().vms, 1);
+    end();
+    start(20);
+    set_disk(true, false);
+    blob = begin_snapshot(7);
+    wait_until_the_thread_hangs();
+    assert_int_equal(read_availability().rc, RC_TIMED_OUT);
+    set_disk(false, false);
+    run_until(&results, 1);
+    end();
+    free(blob);
+}
+
 static void rows_beyond_the_limit_leave_a_note(void **state)
 {
     struct model *m = model_new(1);
@@ -473,6 +521,7 @@ int main(void)
         T(rows_are_read_at_once_and_survive_the_end),
         T(old_rows_are_trimmed_in_several_jobs),
         T(a_read_times_out_on_a_hung_disk),
+        T(notes_survive_the_end_and_their_read_has_a_deadline),
         T(rows_beyond_the_limit_leave_a_note),
         T(the_end_does_not_wait_for_a_hung_disk),
     };

@@ -168,16 +168,16 @@ static void add_gap(struct change *c, enum record_gap cause, int64_t begin_ms, i
 
 /* ---- the clock ---- */
 
-/* If the time lies in a gap, the clock had jumped ahead there. What was recorded since has no usable time, so
- * it becomes part of that gap. */
-static bool return_into_gap(struct change *c, int64_t time_ms)
+/* If the time lies in a gap as long as the step, the clock had jumped ahead there. What was recorded since
+ * has no usable time, so it becomes part of that gap. */
+static bool return_into_gap(struct change *c, int64_t time_ms, int64_t back_ms)
 {
     int64_t found = 0;
 
     if (!availability_get(c->a,
                           "SELECT 1 FROM availability_gaps WHERE begin_ms > 0 AND begin_ms <= ?1"
-                          " AND end_ms > ?1",
-                          NUMBERS(time_ms), &found)) {
+                          " AND end_ms > ?1 AND end_ms - begin_ms >= ?2",
+                          NUMBERS(time_ms, back_ms - JITTER_MS), &found)) {
         return false;
     }
     availability_run(c->a, "DELETE FROM availability_gaps WHERE begin_ms >= ?1", NUMBERS(time_ms));
@@ -206,7 +206,7 @@ static void shift_open_spans(struct change *c, int64_t time_ms, int64_t back_ms)
 /* Returns false if the time is implausible, as after a boot with a reset clock. */
 static bool follow_clock_back(struct change *c, int64_t time_ms, int64_t back_ms)
 {
-    if (time_ms < c->mark.time_ms && return_into_gap(c, time_ms)) {
+    if (time_ms < c->mark.time_ms && return_into_gap(c, time_ms, back_ms)) {
         return true;
     }
     if (back_ms > DAY_MS || c->mark.time_ms - time_ms > DAY_MS) {
@@ -216,7 +216,7 @@ static bool follow_clock_back(struct change *c, int64_t time_ms, int64_t back_ms
     return true;
 }
 
-/* While the cluster's clock is implausible, the record's time stands still. */
+/* While the cluster's clock is implausible, the record's time does not advance. */
 static void advance_time(struct change *c, int64_t time_ms, int64_t step_ms)
 {
     struct availability_mark *m = &c->mark;

@@ -56,6 +56,11 @@ int apply_vm_guest(struct apply *a)
         vm->has_agent = true;
         boot_record_first_agent_reply(vm);
     }
+    if (a->s->level >= READY_LEVEL && e->num == GUEST_UNKNOWN && (e->flags & EVF_FORCE) != 0) {
+        vm->has_agent = false; /* it was removed */
+        vm->check.boot.started_ms = vm->set.check[0] != '\0' ? vm->check.boot.started_ms : 0;
+        a->s->room++;
+    }
     vm->guest_at = a->index;
     boot_record_progress(a, vm);
     return 0;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/guest_failure.h"
+#include "common/units.h"
 #include "core/decide/decide.h"
 #include "core/state_edit.h"
 #include "shell/consensus/vm_availability.h"
@@ -263,6 +264,7 @@ static void send_baseline_if_due(struct trail_availability *t, const struct loca
     }
     t->known = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     t->retry_ms = base->now + RETRY_MS;
+    t->entry_ms = t->entry_ms != 0 ? t->entry_ms : base->now;
     b.notes = new_notes();
     note_position(&b)->at.follows_failure = t->has_failed;
     note_vms(&b, true);
@@ -320,6 +322,7 @@ void trail_availability_end_entry(struct trail_availability *t, const struct loc
         t->silence.is_open || local->st->touched_all || e->kind == EV_VOLUME_SEEN || e->kind == EV_NODE_LUNS;
     struct batch b = {t, local->st, e, vms, NULL};
 
+    t->entry_ms = local->base->now;
     if (t->known == NULL) {
         t->silence.is_open = e->kind == EV_OPEN;
         return;
@@ -350,8 +353,9 @@ void trail_availability_keep_current(struct trail_availability *t, const struct 
         b.notes = new_notes();
         note = add_note(&b);
         note->kind = NOTE_CURRENT;
-        note->at.time_ms = base->p.clock.wall_ms(base->p.clock.ctx) -
-                           (int64_t)(is_current ? 0 : base->now - t->seen_current_ms);
+        /* This host's wall clock may differ from the cluster's. */
+        note->at.time_ms =
+            local->st->time_ms + (int64_t)excess(is_current ? base->now : t->seen_current_ms, t->entry_ms);
         send_notes(t, base, b.notes);
     }
     t->was_current = is_current;

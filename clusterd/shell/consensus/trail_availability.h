@@ -13,6 +13,7 @@ struct trail_availability {
     GHashTable *known; /* by UUID; NULL while a baseline is due */
     uint64_t retry_ms; /* of a baseline, after the store has failed */
     bool has_failed;
+    uint64_t entry_ms;   /* when the last entry was applied */
     uint64_t current_ms; /* when the next NOTE_CURRENT is due */
     uint64_t seen_current_ms;
     bool was_current; /* at that time */

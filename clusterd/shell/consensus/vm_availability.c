@@ -16,13 +16,21 @@ static struct vm_verdict in_state(enum availability_state state)
     return (struct vm_verdict){.state = state};
 }
 
+/* A live migration has measured its downtime. The wait for the target's first report does not add to it. */
+static bool has_arrived_live(const struct state *s, const struct vm *vm, const struct claim *c)
+{
+    const struct op *o = c->arrived != 0 ? state_op(s, vm->op) : NULL;
+
+    return o != NULL && o->kind == OP_LIVE && o->stood_ms != 0;
+}
+
 /* The copy of the VM that runs, or else one that has run. */
-static const struct claim *find_serving_claim(const struct vm *vm)
+static const struct claim *find_serving_claim(const struct state *s, const struct vm *vm)
 {
     const struct claim *found = NULL;
 
     for (const struct claim *c = vm->claim; c < vm->claim + vm->claims; c++) {
-        if (c->obs == OBS_RUNNING) {
+        if (c->obs == OBS_RUNNING || has_arrived_live(s, vm, c)) {
             return c;
         }
         found = c->ran && (found == NULL || c->node == vm->owner) ? c : found;
@@ -143,7 +151,7 @@ static struct vm_verdict judge(const struct state *s, const struct vm *vm, const
 
 struct vm_verdict vm_availability_judge(const struct state *s, const struct vm *vm)
 {
-    const struct claim *c = find_serving_claim(vm);
+    const struct claim *c = find_serving_claim(s, vm);
     struct vm_verdict verdict = judge(s, vm, c);
 
     verdict.claim = c;

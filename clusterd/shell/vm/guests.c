@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "core/guest/boot.h"
 #include "core/guest/guest.h"
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
@@ -13,11 +14,12 @@
 #define AGENT_CHANNEL "org.qemu.guest_agent." /* the channel's name in the domain XML */
 #define FRESH_MS      300000 /* for this long after a VM arrives, poll often until its agent answers */
 #define OFTEN_MS      2000
-#define DEPENDENCY_MS 1000  /* replaces OFTEN_MS for a VM that others start after */
-#define SOON_MS       1000  /* delay after an entry that may have brought a VM here */
-#define SILENT_CHECKS 3     /* a guest is hung after this many silent checks in a row, and guest_hang_ms */
-#define ASKED_MAX     64    /* maximum guests per run of the agent */
-#define ASK_MS        90000 /* the run's timeout; libvirt allows 5 s per guest, five at a time */
+#define DEPENDENCY_MS 1000   /* replaces OFTEN_MS for a VM that others start after */
+#define SOON_MS       1000   /* delay after an entry that may have brought a VM here */
+#define SILENT_CHECKS 3      /* a guest is hung after this many silent checks in a row, and guest_hang_ms */
+#define ASKED_MAX     64     /* maximum guests per run of the agent */
+#define ASK_MS        90000  /* the run's timeout; libvirt allows 5 s per guest, five at a time */
+#define REMOVED_MS    600000 /* an active guest whose agent stays away for this long no longer has one */
 /* A hung guest's kernel can still send this many packets a second (ARP, ping). */
 #define IDLE_PACKETS_PER_S 5
 
@@ -47,6 +49,23 @@ static const struct claim *local_claim_if_vm_is_running(const struct guests *g, 
     return c != NULL && c->obs == OBS_RUNNING ? c : NULL;
 }
 
+static bool agent_is_missed(const struct guests *g, const struct vm *vm)
+{
+    return g->local->st->level >= READY_LEVEL && vm->has_agent && vm->guest == GUEST_UNKNOWN && vm->op == 0 &&
+           vm->job == 0;
+}
+
+/* The VM would otherwise never be ready again. */
+static void report_removed_agent(struct guests *g, struct guest_seen *v, const struct vm *vm,
+                                 const char *evidence)
+{
+    const struct event e = {
+        .kind = EV_VM_GUEST, .index = g->local->applied, .num = GUEST_UNKNOWN, .flags = EVF_FORCE};
+
+    v->missed_ms = g->base->now;
+    (void)propose_event_about_subject(g->proposals, vm->name, &e, evidence); /* or else later */
+}
+
 /* Adds or updates the guest's record. If memory runs out, the guest is not checked. */
 static void update_guest_health_record(struct guests *g, const struct vm *vm, const struct claim *c)
 {
@@ -74,6 +93,12 @@ static void update_guest_health_record(struct guests *g, const struct vm *vm, co
     if (v != NULL && (vm->op != 0 || vm->job != 0)) { /* an operation may slow the guest down */
         v->lived_ms = g->base->now;
         v->silent = 0;
+    }
+    if (v != NULL && !agent_is_missed(g, vm)) {
+        v->missed_ms = 0;
+    } else if (v != NULL && !v->has_agent &&
+               (v->missed_ms == 0 || g->base->now >= v->missed_ms + REMOVED_MS)) {
+        report_removed_agent(g, v, vm, "the VM no longer has a channel for it, so it is no longer awaited");
     }
 }
 
@@ -253,6 +278,22 @@ static void report_guest_state(struct guests *g, const struct guest_seen *v, con
     }
 }
 
+/* A guest that hangs while it boots has no agent either, but sends no packets. */
+static void check_for_removed_agent(struct guests *g, struct guest_seen *v, const struct vm *vm,
+                                    const struct guest_sample *sample)
+{
+    if (!v->closed || !agent_is_missed(g, vm)) {
+        v->missed_ms = 0;
+    } else if (v->missed_ms == 0) {
+        v->missed_ms = g->base->now;
+        v->missed_sent = sample->sent;
+    } else if (g->base->now >= v->missed_ms + REMOVED_MS && sample->sent > v->missed_sent) {
+        report_removed_agent(g, v, vm,
+                             "it has not started in 10 minutes although the guest uses its network, so it is "
+                             "no longer awaited");
+    }
+}
+
 static void guests_on_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct guests *g = module;
@@ -273,6 +314,7 @@ static void guests_on_agent_done(void *module, struct run *r, const struct run_r
         vm = state_vm_by_uuid(g->local->st, uuid);
         if (v != NULL && local_claim_if_vm_is_running(g, vm) != NULL && vm->op == 0 && vm->job == 0) {
             report_guest_state(g, v, vm, assess_guest_responsiveness(g, v, vm, &w));
+            check_for_removed_agent(g, v, vm, &w);
         }
     }
     run_free(g->runs, r);
