@@ -80,7 +80,7 @@ function figuresRow(report, f) {
 
     return element("tr", {}, element("th", {scope: "row"}, ...name(f)),
         ...cells.map((text) => element("td", {class: "number"}, text)),
-        element("td", {class: "line"}, timeline(report, f)));
+        element("td", {class: "bars"}, timeline(report, f)));
 }
 
 /** @param {Outage} o */
