@@ -74,7 +74,7 @@ static void failures_in_the_grace_period_do_not_count(void **state)
     (void)state;
     set_up(&k, "35000");
     answer_checks(&k, 5, FAILED);
-    assert_int_equal(web(&k)->check.state, CHECK_PASSED);
+    assert_int_equal(web(&k)->check.state, CHECK_UNKNOWN);
     answer_checks(&k, 1, FAILED);
     assert_int_equal(web(&k)->check.state, CHECK_FAILED);
     kit_close(&k);
