@@ -80,6 +80,10 @@ void outcome_report_failures(struct batch *b)
             err_hint(&err, "%s", out_text(op, "remedy"));
         } else if (progress_op_is_rolling_update(op)) {
             err_hint(&err, "clusterctl events");
+        } else if (strcmp(out_text(op, "kind"), "create") == 0) {
+            err_hint(&err,
+                     "the cluster deletes any unfinished disks; a new attempt needs a new idempotency key, "
+                     "if you gave one");
         } else if (!out_is_null(op, "vm")) {
             err_hint(&err, "clusterctl explain vm %s", out_text(op, "vm"));
         } else if (!out_is_null(op, "node")) {

@@ -8,7 +8,7 @@
 
 #include "cli.h"
 
-/* The time counts from `began_ms` (monotonic). Succeeds at once if the VM is no longer meant to run. */
+/* The time counts from `began_ms` (monotonic). Succeeds immediately if the VM is no longer meant to run. */
 int vm_wait_for_start(struct cli *c, const char *name, int64_t began_ms, struct err *err);
 int vm_wait_for_address(struct cli *c, const char *name, struct err *err);
 

@@ -2,18 +2,24 @@
 
 import json
 
+import applications
 from creating import Creating, check, wait_until
 
 __all__ = ["CLUSTER_ADDRESS", "Provisioning", "check", "wait_until"]
 
 CLUSTER_ADDRESS = "10.77.0.100"
+AGENT = """insmod /modules/virtio_console
+until [ -e /dev/vport*p1 ]; do sleep 0.2; done
+qemu-ga -p /dev/vport*p1 &
+"""
 
 
 class Provisioning(Creating):
     def add_template(self):
         """The template "base" is a test guest with a guest agent. All of its clones have its address."""
         self.wait_volume()
-        base = self.add("base", start=False, agent=True, plain=True, moves=True)
+        base = applications.add(self, "base", ["usr/sbin/qemu-ga"], AGENT, [applications.REAL_AGENT], plain=True,
+                                moves=True, pace=3)
         wait_until("all nodes have reported on the VM",
                    lambda: self.say("vm", "set", "base", "template=yes")[0] == 0, 30, 1)
         return base
@@ -26,7 +32,7 @@ class Provisioning(Creating):
 
     def with_token(self, token, *words, node="node1", stdin=""):
         """Runs `clusterctl --json` as the API does, and returns its exit status and its document."""
-        done = self.host(node).run("setpriv", "--reuid=clusterd-api", "--regid=clusterd-api", "--init-groups", "env",
+        done = self.host(node).run("setpriv", "--reuid=clusterd-api", "--regid=64020", "--clear-groups", "env",
                                    f"CLUSTERD_TOKEN={token}", "clusterctl", "--json", *words, input=stdin, check=False,
                                    deadline_s=400)
         self.note(f"{node}: {' '.join(words)} -> {done.returncode} {done.stdout[:300]!r} {done.stderr}")
