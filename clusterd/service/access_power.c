@@ -16,10 +16,9 @@ static const struct {
 
 static bool has_only_arguments(const struct call *c, const char *arguments)
 {
-    json_object_object_foreach(c->args, key, value)
+    JSON_EACH(c->args, it)
     {
-        (void)value;
-        if (!list_contains(arguments, key)) {
+        if (!list_contains(arguments, json_object_iter_peek_name(&it))) {
             return false;
         }
     }
