@@ -353,7 +353,8 @@ static void handle_failed_app_check(struct app_checks *c, struct checked_vm *v, 
     }
     if (v->probed_ms < v->grace_ms) {
         if (vm->check.state == CHECK_PASSED) { /* that is outdated, although the failure does not count */
-            report_check_state(c, v, vm, CHECK_UNKNOWN, "it does not pass, but check_grace_ms has not expired");
+            report_check_state(c, v, vm, CHECK_UNKNOWN,
+                               "it does not pass, but check_grace_ms has not expired");
         }
         return;
     }
