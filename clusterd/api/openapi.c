@@ -40,7 +40,7 @@ static const char other_vm_members[] =
 static const struct {
     const char *name, *help;
 } flags[] = {
-    {"yes", "confirm what clusterctl would ask"},
+    {"yes", "answer yes if the command asks for confirmation"},
     {"force", "first power the VM off"},
     {"disks", "also delete the VM's own disks"},
     {"wait_address", "also wait until the guest agent reports an IP address"},
