@@ -151,7 +151,7 @@ static void print_help_entry(const char *label, const char *description, size_t 
     size_t column = 2 + (size_t)g_utf8_strlen(label, -1);
 
     printf("  %s", label);
-    if (column + 2 > indent) {
+    if (column >= indent) {
         printf("\n");
         column = 0;
     }

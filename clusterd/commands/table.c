@@ -34,11 +34,10 @@ const struct command_group command_groups[] = {
     {.commands = quorum_commands},
     {.commands = arm_commands},
 
-    {.topic = "Storage and networks", .name = "volume", .summary = "VM storage",
+    {.topic = "Storage, networks and replication", .name = "volume", .summary = "VM storage",
      .commands = volume_commands},
     {.name = "network", .summary = "host subnets and their roles", .commands = network_commands},
-
-    {.topic = "Replication to other sites", .name = "site", .summary = "other clusters",
+    {.name = "site", .summary = "other clusters",
      .commands = site_commands},
     {.name = "replica", .summary = "remote copies of VMs", .commands = replica_commands},
 

@@ -32,7 +32,6 @@ NOT_ON_THE_PAGE = {
     "config export": "it changes nothing",
     "report": "it changes nothing",
     "validate": "it changes nothing",
-    "vm power": "it changes nothing",
     "vm console": "it changes nothing, and the VM's page has the console",
     "vm screen": "it changes nothing, and the VM's page has the screen",
     "vm snapshot list": "it changes nothing, and the VM's page has the list",
