@@ -24,7 +24,7 @@ function outlook({outlook: obstacle, detection_ms: detection, fence_ms: fencing}
 
 /** @param {TagForecast} f */
 const tagOutlook = (f) =>
-    element("p", {class: f.outcome === "down" && "bad"}, "Tag ", element("b", {}, f.tag), `: ${f.text}`);
+    element("p", {class: f.outcome === "down" && "bad"}, "Tag ", element("strong", {}, f.tag), `: ${f.text}`);
 
 /** @param {Failover} failover */
 function readyAfter({ready_ms: ms, boot, unmeasured}) {

@@ -9,6 +9,7 @@
 
 #include "common/rc.h"
 #include "core/role.h"
+#include "core/token.h"
 #include "core/alert/alert.h"
 #include "core/storage_move/copy.h"
 #include "core/core.h"
@@ -493,14 +494,14 @@ static void the_digest_covers_every_field(void **unused)
     FILL(vm->name), FILL(vm->uuid), FILL(vm->saved.path), FILL(vm->error);
     FILL(vm->set.start_after), FILL(vm->set.check), FILL(vm->unclear_why);
     FILL(vm->set.backup), FILL(vm->set.backup_to), FILL(vm->set.tags), FILL(vm->set.notes);
-    FILL(vm->set.accept_shortcomings);
+    FILL(vm->set.accept_shortcomings), FILL(vm->set.hook);
     FILL(vm->restart), FILL(vm->end.cause), FILL(vm->end.text), FILL(vm->lacks_what), FILL(vm->tied);
     FLIP(s, vm, struct vm, END(struct vm, name), END(struct vm, uuid), FIELD(struct vm, xml),
          GAP(struct vm, cpus, disks), FIELD(struct vm, disks), FIELD(struct vm, networks),
          FIELD(struct vm, disk), FIELD(struct vm, network), GAP(struct vm, networks, disk),
          END(struct vm, set.start_after), END(struct vm, set.check), END(struct vm, set.backup),
          END(struct vm, set.backup_to), END(struct vm, set.tags), END(struct vm, set.notes),
-         END(struct vm, set.accept_shortcomings), GAP(struct vm, home, claim),
+         END(struct vm, set.accept_shortcomings), END(struct vm, set.hook), GAP(struct vm, home, claim),
          GAP(struct vm, claim[0].node, claim[0].index), GAP(struct vm, claim[0].ran, claim[0].arrived),
          GAP(struct vm, claim[1].node, claim[1].index), GAP(struct vm, claim[1].ran, claim[1].arrived),
          GAP(struct vm, claim[2].node, claim[2].index), GAP(struct vm, claim[2].ran, claim[2].arrived),
@@ -590,8 +591,9 @@ static void the_digest_covers_every_field(void **unused)
          GAP(struct state, level, term), GAP(struct state, startup, cold), END(struct state, opt.address),
          END(struct state, opt.backup), END(struct state, opt.backup_to),
          END(struct state, opt.default_volume), GAP(struct state, opt.address, address),
-         END(struct state, address.error), GAP(struct state, disarm.ms, disarm.since_ms),
-         END(struct state, disarm.by), FIELD(struct state, node), offsetof(struct state, vm),
+         END(struct state, address.error), GAP(struct state, address.node, rolling),
+         GAP(struct state, disarm.ms, disarm.since_ms), END(struct state, disarm.by),
+         FIELD(struct state, node), offsetof(struct state, vm),
          sizeof(struct state) - offsetof(struct state, vm));
     /* What is owned, apart. */
     flip_all(s, vm->xml, strlen(vm->xml), NULL, 0, "a VM's XML");
@@ -644,13 +646,35 @@ static void roles_survive_in_a_snapshot(void **unused)
     struct buf b = BUF_INIT;
 
     (void)unused;
-    FILL(r->name), FILL(r->group), FILL(r->vms);
+    FILL(r->name), FILL(r->group), FILL(r->vms), FILL(r->templates), FILL(r->networks), FILL(r->volumes);
     assert_int_equal(state_add_role(s, r), 0);
-    FLIP(s, r, struct role, END(struct role, name), END(struct role, group), END(struct role, vms));
+    FLIP(s, r, struct role, END(struct role, name), END(struct role, group), END(struct role, vms),
+         END(struct role, templates), END(struct role, networks), END(struct role, volumes),
+         GAP(struct role, volumes, memory), TAIL(struct role, cpus));
     state_encode(s, &b);
     back = state_decode(b.data, b.len, NULL);
     assert_non_null(back);
     assert_memory_equal(state_role(back, r->name), r, sizeof *r);
+    state_free(back);
+    state_free(s);
+    buf_fini(&b);
+}
+
+static void tokens_survive_in_a_snapshot(void **unused)
+{
+    struct state *s = cluster(), *back;
+    struct token *t = calloc(1, sizeof *t);
+    struct buf b = BUF_INIT;
+
+    (void)unused;
+    FILL(t->name), FILL(t->role), FILL(t->power), FILL(t->hash);
+    assert_int_equal(state_add_token(s, t), 0);
+    FLIP(s, t, struct token, END(struct token, name), END(struct token, role), END(struct token, power),
+         END(struct token, hash), GAP(struct token, hash, created_ms));
+    state_encode(s, &b);
+    back = state_decode(b.data, b.len, NULL);
+    assert_non_null(back);
+    assert_memory_equal(state_token(back, t->name), t, sizeof *t);
     state_free(back);
     state_free(s);
     buf_fini(&b);
@@ -1253,6 +1277,7 @@ int main(void)
         cmocka_unit_test(the_digest_covers_every_field),
         cmocka_unit_test(alerts_survive_in_a_snapshot),
         cmocka_unit_test(roles_survive_in_a_snapshot),
+        cmocka_unit_test(tokens_survive_in_a_snapshot),
         cmocka_unit_test(notices_are_bounded),
         cmocka_unit_test(backup_directories_are_bounded_and_survive_in_a_snapshot),
         cmocka_unit_test(backups_from_before_an_upgrade_stay_known),

@@ -19,7 +19,7 @@ static const char typed_commands[] =
     " alert-remove alert-test witness-add witness-remove witness-set site-accept site-add site-remove "
     "replica-add"
     " replica-set replica-remove network-add network-remove vlan-add vlan-remove role-add role-remove"
-    " rolling-update drill cluster-shutdown ";
+    " token-add token-remove rolling-update drill cluster-shutdown ";
 
 static int make_state(void **state)
 {

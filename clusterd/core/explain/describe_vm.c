@@ -100,6 +100,9 @@ bool describe_vm_event(const struct state *s, const struct event *e, char *out, 
     } else if (e->kind == EV_VM_MACHINE) {
         text_format(out, size, "node '%s' reported the machine type of VM '%s'%s%s",
                     describe_node_name(s, e->node), e->subject, colon, text);
+    } else if (e->kind == EV_VM_SIZE) {
+        text_format(out, size, "node '%s' measured the disks of VM '%s'", describe_node_name(s, e->node),
+                    e->subject);
     } else if (e->kind == EV_VM_UNLOCKED) {
         text_format(out, size, "node '%s' reported that the disk of VM '%s' is no longer locked",
                     describe_node_name(s, e->node), e->subject);
