@@ -631,20 +631,6 @@ int fill_definition(struct call *c, const struct vm *of, const char *xml, size_t
     return rc;
 }
 
-static int handle_vm_add(struct call *c, struct json_object **result)
-{
-    struct json_object *xml = arg_get(c, "xml");
-    int rc = fill_definition(c, NULL, json_object_get_string(xml), (size_t)json_object_get_string_len(xml));
-
-    (void)result;
-    if (rc == 0 && arg_flag(c, "check")) {
-        return definition_ask_node(c, NULL);
-    }
-    rc = rc != 0 ? rc : fill_word(c, "images");
-    rc = rc != 0 ? rc : fill_word(c, "linked_to");
-    return rc != 0 || arg_number(c, "saved", 0) == 0 ? rc : fill_number(c, "saved");
-}
-
 /* Returns true if starting the VM would use capacity reserved by the option spare_nodes. If that reserve
  * is already gone, for example after a node loss, the start is allowed and the status reports the
  * shortage. */
@@ -711,6 +697,60 @@ static int refuse_start_if_it_uses_spare_capacity(struct call *c)
     err_hint(c->err, "free some capacity first, or start the VM anyway: clusterctl vm start --use-spare %s",
              name);
     return RC_REFUSED;
+}
+
+/* An admin's new VM may take the spare capacity, but an owner's must not. It is added to a copy of the state,
+ * still stopped, and then checked like any start. */
+static int refuse_new_vm_if_it_uses_spare_capacity(struct call *c)
+{
+    struct call trial = *c;
+    struct err refusal = ERR_INIT;
+    struct plan p;
+    int rc = plan_init(&p, &c->view, c->err);
+
+    if (rc != 0) {
+        return rc;
+    }
+    trial.view.s = p.s;
+    if (plan_command(&p, &c->event, &refusal) == 0 && /* otherwise the real command reports the reason */
+        (refuse_start_if_it_uses_spare_capacity(&trial) != 0 ||
+         refuse_start_if_it_uses_spare_zone(&trial) != 0)) {
+        err_hint(c->err, "stop other VMs first, or create the VM without --start");
+        rc = RC_REFUSED;
+    }
+    plan_fini(&p);
+    return rc;
+}
+
+static bool starts_vm_of_owner(const struct call *c)
+{
+    const struct op *creation = state_op(c->view.s, c->creation);
+
+    return arg_flag(c, "start") && creation != NULL && (creation->flags & EVF_OWNER) != 0;
+}
+
+static int handle_vm_add(struct call *c, struct json_object **result)
+{
+    const bool is_start_checked = starts_vm_of_owner(c);
+    struct json_object *xml = arg_get(c, "xml");
+    int rc;
+
+    (void)result;
+    if (is_start_checked) {
+        json_object_object_del(c->args, "start");
+    }
+    rc = fill_definition(c, NULL, json_object_get_string(xml), (size_t)json_object_get_string_len(xml));
+    if (rc == 0 && arg_flag(c, "check")) {
+        return definition_ask_node(c, NULL);
+    }
+    rc = rc != 0 ? rc : fill_word(c, "images");
+    rc = rc != 0 ? rc : fill_word(c, "linked_to");
+    rc = rc != 0 || arg_number(c, "saved", 0) == 0 ? rc : fill_number(c, "saved");
+    if (rc != 0 || !is_start_checked) {
+        return rc;
+    }
+    rc = refuse_new_vm_if_it_uses_spare_capacity(c);
+    return rc != 0 ? rc : event_put(&c->event, "start", "1");
 }
 
 static int handle_vm_start_or_migrate(struct call *c, struct json_object **result)

@@ -210,6 +210,10 @@ int create_apply_commit(struct apply *a, int (*command)(struct apply *a))
     if (vm != NULL && o->creation_key.id[0] != '\0') {
         vm->creation_key = o->creation_key;
     }
+    /* The owner controls the guest, so a template's setting would let it block the VM's moves (G5). */
+    if (vm != NULL && (o->flags & EVF_OWNER) != 0) {
+        vm->set.on_hook_failed = HOOK_CONTINUE;
+    }
     return 0;
 }
 
