@@ -135,8 +135,8 @@ int check_domain(struct json_object *request, struct json_object *result, struct
 
 /* snapshots.c: {"xml", "volume_dir"} gives {"snapshots"}, with parents before their children. */
 int list_vm_snapshots(struct json_object *request, struct json_object *result, struct err *err);
-/* Reads a line with the volume directory, and then a domain XML. Prints a line with the virtual size of the
- * disks that the VM writes to, in bytes, and the number of its snapshots. Returns the exit status. */
+/* Reads a line with the volume directory, and then a domain XML. Its results are the virtual size of the
+ * disks that the VM writes to, and the number of its snapshots. Returns the exit status. */
 int print_vm_size(void);
 
 /* report/collect.c: {"part", "since_ms", "log_bytes", "data_bytes"} gives that part of this host's bug

@@ -129,6 +129,7 @@ int print_vm_size(void)
     if (get_json(result, "warning") != NULL) { /* the list is incomplete */
         return ocf_fail(OCF_ERR_GENERIC, "%s", get_text(result, "warning"));
     }
-    printf("%" PRIu64 " %zu\n", bytes, list_length(get_json(result, "snapshots")));
+    ocf_say("disk_bytes: %" PRIu64, bytes);
+    ocf_say("snapshots: %zu", list_length(get_json(result, "snapshots")));
     return 0;
 }

@@ -587,6 +587,9 @@ struct result_row {
     /* Results of `hook`: a hook_outcome_key(), and what has gone wrong. */                                  \
     X(hook_outcome, .to = TO_SHELL)                                                                          \
     X(hook_failure, .to = TO_SHELL)                                                                          \
+    /* Results of `host size`. */                                                                            \
+    X(disk_bytes, .to = TO_SHELL)                                                                            \
+    X(snapshots, .to = TO_SHELL)                                                                             \
     /* Results of `host certificates`. */                                                                    \
     X(serials, .to = TO_SHELL)                                                                               \
     X(trouble, .to = TO_SHELL)                                                                               \

@@ -380,7 +380,7 @@ static void say_snapshots(const struct agent *a, GString *out)
 static void say_size(const struct agent *a, GString *out)
 {
     (void)a;
-    g_string_append(out, "1073741824 1\n");
+    g_string_append(out, "disk_bytes: 1073741824\nsnapshots: 1\n");
 }
 
 static void say_needs(const struct agent *a, GString *out)

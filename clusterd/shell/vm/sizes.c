@@ -1,13 +1,12 @@
 #include "shell/vm/sizes.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"
 #include "core/quota.h"
 #include "core/state_edit.h"
 #include "core/vm/images.h"
+#include "shell/run/agent_output.h"
 
 #define PAUSE_MS   1000 /* between rounds */
 #define RETRY_MS   10000
@@ -103,16 +102,17 @@ static void on_event_applied(void *module, const struct event *e)
 static bool propose_size(struct sizes *m, const struct run *r, const char *output)
 {
     CLEANUP(event_fini) struct event e;
-    char *rest;
-    const uint64_t bytes = strtoull(output, &rest, 10), snapshots = strtoull(rest, &rest, 10);
+    char bytes[24], snapshots[24];
 
     event_init(&e, EV_VM_SIZE);
     text_copy(e.subject, sizeof e.subject, m->vm);
     e.node = m->runs->base->cfg.self;
     e.index = r->index;
     e.num = m->disks;
-    return *rest == '\n' && event_putf(&e, "disk_bytes", "%" PRIu64, bytes) == 0 &&
-           event_putf(&e, "snapshots", "%" PRIu64, snapshots) == 0 && propose_event(m->proposals, &e, 0) == 0;
+    return output_find_value(output, RESULT_disk_bytes, bytes, sizeof bytes) &&
+           output_find_value(output, RESULT_snapshots, snapshots, sizeof snapshots) &&
+           event_put(&e, "disk_bytes", bytes) == 0 && event_put(&e, "snapshots", snapshots) == 0 &&
+           propose_event(m->proposals, &e, 0) == 0;
 }
 
 static void report_size(void *module, struct run *r, const struct run_result *res)
