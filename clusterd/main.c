@@ -331,6 +331,7 @@ static struct json_object *handle(struct daemon *d, const char *data, size_t len
     if (!question) {
         return request_error(err.rc, &err);
     }
+    d->command.api_failure = api_server_failure(d->api);
     if (request_handle(&d->command, question, request, &answer) == REQUEST_DEFERRED) {
         answer = NULL;
     }

@@ -164,6 +164,20 @@ struct api_server *api_server_new(const struct api_server_config *c)
     return a;
 }
 
+/* A server that has run for a while has recovered. */
+const char *api_server_failure(const struct api_server *a)
+{
+    if (a == NULL || !a->is_on) {
+        return NULL;
+    }
+    if (a->certificate.failure[0] != '\0') {
+        return a->certificate.failure;
+    }
+    return a->server.failure[0] != '\0' && (a->server.program == NULL || now_ms(a) < a->server.due_ms)
+               ? a->server.failure
+               : NULL;
+}
+
 void api_server_free(struct api_server *a)
 {
     if (a == NULL) {

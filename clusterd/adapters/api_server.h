@@ -19,6 +19,8 @@ struct api_server_config {
 };
 
 struct api_server *api_server_new(const struct api_server_config *c);
+/* Why the server or its certificate has last failed, or NULL. Valid until the main loop runs again. */
+const char *api_server_failure(const struct api_server *a);
 /* The server exits too. NULL is legal. */
 void api_server_free(struct api_server *a);
 

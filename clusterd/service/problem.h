@@ -160,6 +160,7 @@ enum severity {
     X(VLAN_MISSING, "vlan-missing", RISK) \
     X(VLAN_EXPOSED, "vlan-exposed", RISK) /* its parent bridge has guests */ \
     X(ALERT_FAILED, "alert-failed", RISK) \
+    X(API_FAILED, "api-failed", RISK) /* on this node */ \
     X(TOKEN_EXPIRING, "token-expiring", RISK) \
     X(UPDATE_FAILED, "update-failed", RISK) /* a rolling update failed, or was cancelled during a host */ \
     X(DRILL_FAILED, "drill-failed", RISK) /* a drill failed, or was cancelled partway through a host */ \

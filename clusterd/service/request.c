@@ -283,6 +283,7 @@ int request_handle(struct request_ctx *ctx, struct json_object *request, uint64_
 
     *answer = NULL;
     view_init(&c.view, ctx->shell);
+    c.view.api_failure = ctx->api_failure;
     rc = caller_identify(&c, request);
     c.view.read_only = !access_allows(&c, ACCESS_ADMIN, NULL);
     event_init(&c.event, EV_NONE);

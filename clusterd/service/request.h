@@ -33,6 +33,7 @@ struct request_ctx {
     /* How libvirt is reached, borrowed: the program that asks it, its URI here, and with %s for a name the
      * other nodes'; NULL: it cannot be. */
     const char *vm_agent, *hypervisor, *migration_uri;
+    const char *api_failure;     /* borrowed; why this node does not serve the API, or NULL */
     struct console_port console; /* zero in a simulated cluster */
     bool runs_workers;           /* false in a simulated cluster (docs/dev/creation.md) */
 };

@@ -23,6 +23,7 @@ struct view {
     bool read_only;                /* the client is not an admin, and sees no secrets */
     struct json_object *sight;     /* NULL: the client sees all VMs (sight.h) */
     char problem[TEXT_SIZE];       /* why it is not quorate */
+    const char *api_failure;       /* as in struct request_ctx */
     const struct journal *journal; /* may be NULL (tests): no votes are shown then */
     const struct shell *shell;     /* for progress; may be NULL */
 };

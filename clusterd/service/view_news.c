@@ -105,6 +105,7 @@ static void compute_status_change_stamp(const struct view *v, uint64_t vm_states
     }
     if (v->shell != NULL) {
         stamp_add_unjournaled_status(&h, v->shell, v->s);
+        stamp_add_text(&h, v->api_failure);
     }
     hash_hex(h, hex);
     (void)snprintf(out, STAMP_SIZE, "%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%s", v->s->term, v->s->index,

@@ -36,6 +36,15 @@ static void report_unwritable_history(const struct view *v, struct problems *pro
     }
 }
 
+static void report_failed_api(const struct view *v, struct problems *problems)
+{
+    if (v->api_failure != NULL) {
+        view_put_problem(problems, PROBLEM_API_FAILED, v->cluster,
+                         "remove the cause, and clusterd retries; for details: journalctl -u clusterd",
+                         "the API has failed on this node: %s", v->api_failure);
+    }
+}
+
 /* Reports that the witness is slow or unusable from this node. Each node accesses the witness separately,
  * so other nodes might not be affected (A12). */
 static void report_local_witness_access_problem(const struct view *v, struct problems *problems)
@@ -428,6 +437,7 @@ struct problems *view_problems(const struct view *v)
     report_duplicate_host_uuids(v, list);
     view_report_fence_problems(v, list);
     view_alert_problems(v, list);
+    report_failed_api(v, list);
     view_token_problems(v, list);
     view_replica_problems(v, list);
     view_report_network_problems(v, list);
