@@ -180,7 +180,7 @@ enum option_guard { GUARD_NONE, GUARD_CHANGE, GUARD_LOWER, GUARD_OFF, GUARD_REPL
 
 /* X(field, level, help) for IP addresses; the field holds the canonical text, empty for none */
 #define OPTION_ADDRESSES(X)                                                                                  \
-    X(address, 7, "floating IP address that the coordinator holds, for Cockpit, metrics and SSH, or none")
+    X(address, 7, "floating IP address of an active node, for Cockpit, the API, metrics and SSH, or none")
 
 /* X(field, level, help) for names of volumes; the field is empty for none */
 #define OPTION_VOLUMES(X)                                                                                    \
