@@ -15,8 +15,9 @@ SIMULATORS = ["configure.ac", "Makefile.am", "clusterd", "tests/sim", *NO_DOCS]
 LAB_MODULES = ["tests/lab/t", "tests/lab/helpers"]
 NO_LAB_TESTS = [f"!{directory}/*" for directory in LAB_MODULES]
 CODE = [*PRODUCT, *NO_DOCS, "tests", *NO_LAB_TESTS, "!tests/hosts/*", "!tests/agents/*.py"]
-HOSTS = [*PRODUCT, "!*/README.md", "autogen.sh", "debian", "docs/install.md", "tests/hosts", "tests/on",
-         "tests/prepare", "tests/packages", "tests/lab", *NO_LAB_TESTS]
+HOSTS = [*PRODUCT, "!*/README.md", "autogen.sh", "debian", "docs/install.md", "docs/maintenance.md",
+         "docs/manual-setup.md", "tests/hosts", "tests/on", "tests/prepare", "tests/packages", "tests/lab",
+         *NO_LAB_TESTS]
 EVERYTHING = [".", f"!{results.FILE}"]
 KERNEL = "lablib.guest.kernel()"
 

@@ -18,6 +18,12 @@ def steps():
     return found
 
 
+def add_a_node():
+    """The block of the page on maintenance that adds a third host."""
+    text = PAGE.with_name("maintenance.md").read_text(encoding="utf-8").partition("\n## Add a node\n")[2]
+    return _block(re.search(r"^```sh\n(.*?)^```", text, re.M | re.S)[1])
+
+
 def _block(text):
     comment, *commands = (line.strip() for line in re.sub(r"\\\n *", "", text).splitlines())
     place = comment.removeprefix("# on ")
