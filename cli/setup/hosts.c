@@ -255,7 +255,7 @@ void setup_wait_for_feature_level(struct cli *c, unsigned level)
 void setup_print_result(struct cli *c, const struct setup_plan *plan, const struct inspection *in,
                         struct json_object *report, struct json_object *quorum)
 {
-    AUTO_JSON struct json_object *document = json_object_new_object(), *status = NULL, *fences = NULL;
+    AUTO_JSON struct json_object *document = json_object_new_object();
     struct json_object *names = json_object_new_array();
     struct forecast forecast = {0};
 
@@ -274,8 +274,6 @@ void setup_print_result(struct cli *c, const struct setup_plan *plan, const stru
                out_join(names), out_int(quorum, "votes"), out_int(quorum, "expected_votes"));
         forecast_print_failover_time(&forecast);
         advice_print_after_setup(plan, in, &forecast, quorum);
-        (void)client_call(c, "status", NULL, &status, NULL);
-        (void)client_call(c, "fence list", NULL, &fences, NULL);
-        next_print_steps_after_setup(plan, in, status, quorum, out_get(fences, "fences"));
+        next_print_steps_after_setup(c, plan, in, quorum);
     }
 }

@@ -160,6 +160,12 @@ tests_cli_test_setup_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAGS)
 tests_cli_test_setup_LDADD = libcli.a libjson.a libcommands.a libdomain.a libcore.a libcommon.a \
 	$(CMOCKA_LIBS) $(JSON_LIBS) $(QB_LIBS) $(XML_LIBS)
 
+check_PROGRAMS += tests/cli/test_next_steps
+tests_cli_test_next_steps_SOURCES = tests/cli/test_next_steps.c
+tests_cli_test_next_steps_CPPFLAGS = $(clusterctl_CPPFLAGS)
+tests_cli_test_next_steps_CFLAGS = $(tests_cli_test_create_input_CFLAGS)
+tests_cli_test_next_steps_LDADD = $(tests_cli_test_create_input_LDADD)
+
 check_PROGRAMS += tests/cli/test_links
 tests_cli_test_links_SOURCES = tests/cli/test_links.c
 tests_cli_test_links_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/cli
