@@ -111,6 +111,7 @@ libcli_a_SOURCES = \
 	cli/parse/complete.c \
 	cli/parse/find.c \
 	cli/parse/help.c \
+	cli/parse/key_groups.c cli/parse/key_groups.h \
 	cli/parse/line.c \
 	cli/parse/manual.c \
 	cli/parse/nearest.c \

@@ -1,5 +1,7 @@
 /* option.c - settings of the whole cluster. */
 #include "cli.h"
+#include "core/options.h"
+#include "parse/key_groups.h"
 #include "request/advice.h"
 #include "request/client.h"
 #include "output/output.h"
@@ -8,34 +10,58 @@
 #include <stdio.h>
 #include <string.h>
 
-static void print_list(struct json_object *document)
+static struct table *new_option_table(const char *title)
 {
-    struct json_object *list = out_get(document, "options");
     struct table *t = table_new(4);
 
-    table_cell(t, "OPTION");
+    table_cell(t, "%s", title);
     table_cell(t, "VALUE");
     table_cell(t, "DEFAULT");
     table_cell(t, "DESCRIPTION");
-    for (size_t i = 0; i < out_length(list); i++) {
-        struct json_object *o = json_object_array_get_idx(list, i);
-        const char *key = out_text(o, "key");
-        bool same = strcmp(out_text(o, "value"), out_text(o, "default")) == 0;
+    return t;
+}
 
-        table_cell(t, "%s", key);
-        table_cell(t, "%s", out_setting(key, out_text(o, "value")));
-        if (!out_is_null(o, "next_default")) {
-            table_cell(t, "soon %s", out_setting(key, out_text(o, "next_default")));
-        } else {
-            table_cell(t, "%s", same ? "" : out_setting(key, out_text(o, "default")));
-        }
-        if (out_is_null(o, "choices")) {
-            table_cell(t, "%s", out_text(o, "help"));
-        } else {
-            table_cell(t, "%s (%s)", out_text(o, "help"), out_text(o, "choices"));
+static void add_option_row(struct table *t, struct json_object *o)
+{
+    const char *key = out_text(o, "key");
+    bool same = strcmp(out_text(o, "value"), out_text(o, "default")) == 0;
+
+    table_cell(t, "%s", key);
+    table_cell(t, "%s", out_setting(key, out_text(o, "value")));
+    if (!out_is_null(o, "next_default")) {
+        table_cell(t, "soon %s", out_setting(key, out_text(o, "next_default")));
+    } else {
+        table_cell(t, "%s", same ? "" : out_setting(key, out_text(o, "default")));
+    }
+    if (out_is_null(o, "choices")) {
+        table_cell(t, "%s", out_text(o, "help"));
+    } else {
+        table_cell(t, "%s (%s)", out_text(o, "help"), out_text(o, "choices"));
+    }
+}
+
+static void print_list(struct json_object *document)
+{
+    struct json_object *list = out_get(document, "options");
+    struct table *everyday = new_option_table("OPTION"), *tuning = new_option_table("TUNING OPTION");
+
+    for (unsigned i = 0; everyday_option(i) != NULL; i++) {
+        struct json_object *o = out_find(list, "key", everyday_option(i)->key);
+
+        if (o != NULL) { /* an older daemon lacks some */
+            add_option_row(everyday, o);
         }
     }
-    table_print(t, 0);
+    for (size_t i = 0; i < out_length(list); i++) {
+        struct json_object *o = json_object_array_get_idx(list, i);
+
+        if (!option_is_everyday(out_text(o, "key"))) {
+            add_option_row(tuning, o);
+        }
+    }
+    table_print(everyday, 0);
+    printf("\n");
+    table_print(tuning, 0);
 }
 
 static int run_list(struct cli *c)

@@ -2,6 +2,7 @@
 #include "cli.h"
 #include "commands/owner.h"
 #include "core/options.h"
+#include "key_groups.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -207,21 +208,20 @@ void help_key(const struct option_row *row, char *out, size_t size)
     }
 }
 
-static void print_setting_keys(const struct command *m)
+static void print_key(const struct option_row *row)
 {
-    unsigned n;
-    const struct option_row *rows = help_keys(m, &n);
     char text[COMMAND_LINE_SIZE];
 
-    if (rows == NULL) {
-        return;
-    }
-    printf("\nkeys:\n");
-    for (unsigned i = 0; i < n; i++) {
-        help_key(&rows[i], text, sizeof text);
-        print_help_entry(rows[i].key, text, INDENT);
-    }
+    help_key(row, text, sizeof text);
+    print_help_entry(row->key, text, INDENT);
 }
+
+static const struct key_printer key_printer = {
+    .title = "\nkeys:\n",
+    .everyday_title = "\neveryday keys:\n",
+    .tuning_title = "\ntuning keys:\n",
+    .print_key = print_key,
+};
 
 static void print_options(const char *title, const struct command *command, size_t indent)
 {
@@ -333,7 +333,7 @@ void help_command(const struct command *m)
     help_level(m, line, sizeof line);
     print_command_details(line);
     print_subcommands(m);
-    print_setting_keys(m);
+    key_groups_print(m, &key_printer);
     print_options("\noptions:\n", m, INDENT);
     printf("\nexit status:");
     for (size_t i = 0, col = 13; i < sizeof exit_codes / sizeof exit_codes[0]; i++) {

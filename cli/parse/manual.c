@@ -1,6 +1,7 @@
 /* manual.c - generates the COMMANDS section of the manual page from the command table. */
 #include "cli.h"
 #include "core/options.h"
+#include "key_groups.h"
 
 #include <ctype.h>
 #include <glib.h>
@@ -67,21 +68,24 @@ static void print_man_options(const struct command *command)
     }
 }
 
-static void print_man_setting_keys(const struct command *m)
+static void print_man_key(const struct option_row *row)
 {
-    unsigned n;
-    const struct option_row *rows = help_keys(m, &n);
     char text[COMMAND_LINE_SIZE];
 
-    for (unsigned i = 0; rows != NULL && i < n; i++) {
-        help_key(&rows[i], text, sizeof text);
-        printf(".RS\n.TP\n\\fB");
-        print_troff_escaped_text(rows[i].key);
-        printf("\\fR\n");
-        print_troff_escaped_line(text);
-        printf(".RE\n");
-    }
+    help_key(row, text, sizeof text);
+    printf(".RS\n.TP\n\\fB");
+    print_troff_escaped_text(row->key);
+    printf("\\fR\n");
+    print_troff_escaped_line(text);
+    printf(".RE\n");
 }
+
+static const struct key_printer key_printer = {
+    .title = "",
+    .everyday_title = ".IP\n.I Everyday options:\n",
+    .tuning_title = ".IP\n.I Tuning options, whose defaults suit most clusters:\n",
+    .print_key = print_man_key,
+};
 
 static void print_man_command(const struct command *m)
 {
@@ -100,7 +104,7 @@ static void print_man_command(const struct command *m)
     help_level(m, level, sizeof level);
     printf(".IP\n");
     print_troff_escaped_line(level);
-    print_man_setting_keys(m);
+    key_groups_print(m, &key_printer);
     print_man_options(m);
 }
 

@@ -99,12 +99,14 @@ const struct command cluster_commands[] = {
 
 const struct command option_commands[] = {
     {.name = "option list", .level = ACCESS_VIEW,
-     .summary = "list the cluster options with their values and descriptions"},
+     .summary = "list the cluster options with their values and descriptions",
+     .details = "The everyday options come first. A second table has the tuning options, whose defaults suit "
+                "most clusters. With --json or --xml, all options are in one list."},
     {.name = "option set",
      .summary = "change cluster options",
      .details = "If one change is refused, none is applied. A timeout that conflicts with other timeouts is "
                 "refused, and the error suggests a fix. `clusterctl validate --timing` shows the allowed "
-                "ranges.\n\n"
+                "ranges, and `clusterctl option list` shows the values that this cluster uses.\n\n"
                 "With no_quorum=keep, a node without quorum leaves its VMs running; `clusterctl quorum` shows "
                 "the exceptions. With no_quorum=pause, it keeps them paused in memory until quorum "
                 "returns. no_quorum=reset needs a watchdog on every node; the command lists the nodes that "

@@ -4,6 +4,7 @@ import functools
 import re
 import subprocess
 
+KEYS = "(?:everyday |tuning )?keys"  # the titles of the sections that list KEY=VALUE arguments
 TROFF_ESCAPES = {r"\-": "-", r"\(aq": "'", r"\(ga": "`", r"\e": "\\", r"\&": "", "\\ ": " "}
 
 
