@@ -148,10 +148,11 @@ static int store_delta(struct sender *s, int fd, const struct delta_head *head,
     CLEANUP(store_close) struct store store = STORE_INIT;
     char path[4096];
     uint64_t at = 0;
-    int rc = open_store(s, true, &store, e);
+    int rc = head->last ? backup_check_cancellation(((struct backup *)s)->request, e) : RC_OK;
 
     (void)progress;
     (void)ctx;
+    rc = rc == RC_OK ? open_store(s, true, &store, e) : rc;
     if (rc == RC_OK && head->last && ((struct backup *)s)->by_operator) {
         store.has->operator_point = head->point;
         rc = store_save_index(&store, e);

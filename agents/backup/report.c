@@ -98,6 +98,23 @@ void backup_report_local_failure(struct json_object *request, bool has_begun, co
     send_local_state(request, "failed", report);
 }
 
+static int fail_if_cancelled(struct json_object *request, struct json_object *answer, struct err *e)
+{
+    return is_local(request) && get_bool(get_json(answer, "writer"), "cancelled")
+               ? err_set(e, RC_FAILED, "the backup was cancelled")
+               : RC_OK;
+}
+
+int backup_check_cancellation(struct json_object *request, struct err *e)
+{
+    AUTO_JSON struct json_object *answer =
+        takes_reports(request) && is_local(request)
+            ? ask_about_vm("replica scratch", get_text(request, "name"), NULL)
+            : NULL;
+
+    return fail_if_cancelled(request, answer, e);
+}
+
 int backup_report_progress(struct json_object *request, unsigned percent, struct err *e)
 {
     static int64_t polled_ms;
@@ -108,8 +125,8 @@ int backup_report_progress(struct json_object *request, unsigned percent, struct
         return RC_OK;
     }
     answer = ask_about_vm("replica scratch", get_text(request, "name"), NULL);
-    if (is_local(request) && get_bool(get_json(answer, "writer"), "cancelled")) {
-        return err_set(e, RC_FAILED, "the backup was cancelled");
+    if (fail_if_cancelled(request, answer, e) != RC_OK) {
+        return RC_FAILED;
     }
     if (takes_reports(answer) && polled_ms != 0 && percent >= reported + PERCENT_STEP) {
         struct json_object *report = new_report(request);

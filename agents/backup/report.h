@@ -21,6 +21,8 @@ void backup_report_local_success(struct json_object *request, struct json_object
 void backup_report_local_failure(struct json_object *request, bool has_begun, const char *error);
 /* Reports in large steps, because each is an event. Fails if a backup by clusterctl has been cancelled. */
 int backup_report_progress(struct json_object *request, unsigned percent, struct err *e);
+/* Only that check, which backup_report_progress() makes too seldom for a short backup. */
+int backup_check_cancellation(struct json_object *request, struct err *e);
 /* Reports damage, if `folder` is the history of one of this cluster's VMs in its backup_to. */
 void backup_report_damage(const char *folder, const char *damage);
 
