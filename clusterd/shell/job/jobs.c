@@ -318,7 +318,9 @@ static void abort_job_if_futile(struct jobs *js, struct run *r)
                !progress_is_post_copy(progress_get_live_migration(js->progress, r->job.op))) {
         abort_job(js, r, "the target node '%s' has lost the uplink of one of the VM's networks", to->name);
     } else if (cancel_should_interrupt_agent(js, r)) {
-        abort_job(js, r, "the operation was cancelled");
+        abort_job(js, r,
+                  vm != NULL && vm->stop.forced ? "a forced stop was requested"
+                                                : "the operation was cancelled");
     } else if (js->base->now >= shortened_end_ms(js, r)) {
         abort_job(js, r, "the deadline of the cluster shutdown leaves no more time");
     } else if (vm != NULL && job_delays_kill(js, r, vm)) {
