@@ -400,7 +400,11 @@ static enum job_end save_memory(const struct domain *live, struct err *e)
     }
     (void)virDomainMigrateSetMaxDowntime(t.dom, t.downtime_ms, 0);
     set_speed(SLOW_MIB_S);
-    if (t.w->pause_first || has_pvscsi(live)) {
+    if (!t.w->pause_first && has_pvscsi(live)) {
+        ocf_say("cold: the VM must be paused while its memory is saved, because it has a pvscsi controller");
+        t.w->pause_first = true;
+    }
+    if (t.w->pause_first) {
         t.stopped = monotonic_ms();
         if (!pause_guest(t.dom)) {
             (void)err_set(e, RC_FAILED, "QEMU did not pause the guest");
