@@ -163,6 +163,7 @@ static struct json_object *find_slowest_step(const struct recovered *last)
         keep_slowest_step(&slowest, p);
     }
     hint = slowest.ms >= HINT_MIN_MS ? advise_on_step(&slowest) : NULL;
+    /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the part is below PARTS */
     put_text(o, "part", parts[slowest.part]);
     put_int(o, "ms", slowest.ms);
     put_json(o, "vm", slowest.part > CONFIRM ? json_object_new_string(slowest.vm->vm) : NULL);

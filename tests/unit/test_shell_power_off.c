@@ -174,10 +174,9 @@ static void a_late_message_does_not_undo_a_cancellation(void **state)
     cancelled.op = 0;
     cancelled.index++;
     repeat_order(&k, &old, 1);
-    for (unsigned i = 0; i < 5; i++) {
-        repeat_order(&k, &cancelled, 1);
-        repeat_order(&k, &old, 1);
-    }
+    repeat_order(&k, &cancelled, 1);
+    repeat_order(&k, &old, 1);
+    pass_seconds(&k, 10); /* the old order's deadline */
     assert_null(kit_find(&k, "shut-down"));
     kit_close(&k);
 }
