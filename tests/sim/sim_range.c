@@ -188,7 +188,8 @@ static bool is_simulated(enum event_kind kind)
         EV_NODE_POLICY,      EV_BARRIER,         EV_CMD_ROLE_ADD,  EV_CMD_ROLE_REMOVE, EV_CMD_VM_RENAME,
         EV_CMD_VLAN_ADD,     EV_CMD_VLAN_REMOVE, EV_NODE_VLANS,    EV_NODE_STP,        EV_NODE_START_TEST,
         EV_VM_CONDITION,     EV_CMD_WITNESS_SET, EV_SPLIT_KEPT,    EV_DEFAULTS,        EV_NODE_ROUTE,
-        EV_POWER_OFF_FAILED, EV_NODE_SLOW_DISK,  EV_GUEST_FAILURE, EV_NODE_MTUS};
+        EV_POWER_OFF_FAILED, EV_NODE_SLOW_DISK,  EV_GUEST_FAILURE, EV_NODE_MTUS,       EV_VM_SIZE,
+        EV_CMD_TOKEN_ADD,    EV_CMD_TOKEN_REMOVE};
 
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         if (others[i] == kind) {

@@ -58,6 +58,17 @@ static bool joins_after_the_sick(const struct state *st, const struct node *n)
     return false;
 }
 
+/* N8: the level does not rise until that host is resumed, which its failed disk prevents. */
+static bool update_holds_sick_host(const struct state *st)
+{
+    for (int i = 0; i < sim.n; i++) {
+        if (st->node[i + 1].update.held && sim.hosts[i].sick == SICK_DISK) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The cluster tries to wake it for 15 minutes, which is longer than the simulator waits. */
 static bool broke_asleep(const struct node *n)
 {
@@ -113,7 +124,7 @@ static bool nodes_settled(const struct state *st, char *why, size_t size)
     if (!alone_settled(st, why, size)) {
         return false;
     }
-    if (st->level < level) {
+    if (st->level < level && !update_holds_sick_host(st)) {
         snprintf(why, size, "A13: the feature level is %u, and all nodes know %u", st->level, level);
         return false;
     }
