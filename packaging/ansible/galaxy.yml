@@ -1,7 +1,7 @@
 ---
 namespace: clusterd
 name: cluster
-version: 1.2.0
+version: 1.3.0
 readme: README.md
 description: Set up and operate clusterd, a failover cluster manager for KVM virtual machines
 authors:
