@@ -194,6 +194,26 @@ static void a3_the_best_log_stands_first_and_ties_go_to_the_lowest_id(void **unu
     kit_end(&k);
 }
 
+/* Six nodes with equal logs are ahead of the seventh, and none of them stands. */
+static void a3_a_node_leaves_each_node_ahead_of_it_a_turn(void **unused)
+{
+    struct kit k;
+
+    (void)unused;
+    kit_begin(&k, 7, 7);
+    const uint64_t begin = k.now, turn_ms = k.config.election_ms / 2;
+
+    while (kit_count(&k, JMSG_STAND) == 0 && k.now < begin + 20 * turn_ms) {
+        kit_forget(&k);
+        for (uint32_t node = 1; node < 7; node++) {
+            kit_hello(&k, node, 0, 0, 0);
+        }
+        kit_wait(&k, turn_ms / 10);
+    }
+    assert_in_range(k.now - begin, 6 * turn_ms, 8 * turn_ms);
+    kit_end(&k);
+}
+
 static void a3_who_has_heard_all_stands_as_soon_as_corosync_has_quorum(void **unused)
 {
     struct kit k;
@@ -706,6 +726,7 @@ int main(void)
         cmocka_unit_test(a2_corosyncs_quorum_may_stop_us_and_never_allows_us),
         cmocka_unit_test(a2_a_member_sees_the_term_open_only_with_its_entry_committed),
         cmocka_unit_test(a3_the_best_log_stands_first_and_ties_go_to_the_lowest_id),
+        cmocka_unit_test(a3_a_node_leaves_each_node_ahead_of_it_a_turn),
         cmocka_unit_test(a3_who_has_heard_all_stands_as_soon_as_corosync_has_quorum),
         cmocka_unit_test(a3_a_split_vote_is_repeated_without_a_timeout),
         cmocka_unit_test(a3_an_amnesiac_in_the_view_delays_nobody),
