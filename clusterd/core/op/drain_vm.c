@@ -330,6 +330,21 @@ static bool together_partner_is_stopping(const struct decide *d, const struct vm
     return false;
 }
 
+/* Returns a VM that must move with this one, and whose hook has refused the drain; otherwise NULL. */
+static const struct vm *find_partner_blocked_by_hook(const struct decide *d, const struct vm *vm,
+                                                     const struct op *drain)
+{
+    struct vm *group[RULE_VMS_MAX];
+    const unsigned n = exclusive_list_vms_moving_with(d->s, state_vm(d->s, vm->name), group);
+
+    for (unsigned i = 1; i < n; i++) {
+        if (hook_blocks_drain(group[i], drain) && vm_claim(group[i], drain->node) != NULL) {
+            return group[i];
+        }
+    }
+    return NULL;
+}
+
 /* Whether quick migration replaces the live migration, because the drained node has no route to `to`. */
 static bool quick_replaces_live(const struct decide *d, const struct vm *vm, const struct op *drain,
                                 uint32_t to)
@@ -371,6 +386,12 @@ enum op_kind drain_choose_vm_op_and_target(const struct decide *d, const struct 
     *to = place_of(d, vm, &p, obstacle_is_temporary, why);
     if (*to != 0) {
         return kind == OP_LIVE && quick_replaces_live(d, vm, drain, *to) ? OP_QUICK : kind;
+    }
+    const struct vm *partner = find_partner_blocked_by_hook(d, vm, drain);
+
+    if (partner != NULL) {
+        text_format(why, TEXT_SIZE, "the VM must move together with VM '%s', whose hook has refused the move",
+                    partner->name);
     }
     /* One plan runs at a time, and the next one might make room for this VM. */
     *obstacle_is_temporary = *obstacle_is_temporary ||

@@ -203,8 +203,10 @@ bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, 
     }
     other = alone || place_may_go_alone(vm) ? NULL : place_held_elsewhere(s, vm, node);
     if (other != NULL && why != NULL) {
-        text_format(why, TEXT_SIZE, "a rule keeps the VM together with VM '%s', which is on another node",
-                    other->name);
+        const uint32_t there = (uint32_t)__builtin_ctzll(place_bound_for(s, other)) + 1;
+
+        text_format(why, TEXT_SIZE, "a rule keeps the VM together with VM '%s', which is %s node '%s'",
+                    other->name, vm_claim(other, there) != NULL ? "on" : "assigned to", s->node[there].name);
     }
     return other != NULL;
 }
