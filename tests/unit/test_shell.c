@@ -282,6 +282,23 @@ static void leaving_says_so_only_when_nothing_runs_here(void **state)
     kit_close(&k);
 }
 
+/* N2: until the result of the stop is committed, the node seems to hold a VM, and could not leave. */
+static void a_daemon_announces_its_exit_only_after_its_last_result_is_committed(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", "", nullptr), 0);
+    shell_leave(k.sh);
+    kit_end(&k, kit_find(&k, "stop"), 0, "state: absent\n");
+    kit_pass(&k, 1500);
+    assert_true(shell_may_exit(k.sh));
+    assert_int_equal(state_node(shell_state(k.sh), 1)->state, NODE_OFFLINE);
+    kit_close(&k);
+}
+
 /* N2: the host is empty and goes off. Said to be stopped, it would be lost, and fenced while it boots. */
 static void a_libvirt_that_hangs_makes_nobody_leave_late(void **state)
 {
@@ -873,6 +890,7 @@ int main(void)
         cmocka_unit_test(a_state_that_has_caught_up_says_when_vms_end),
         cmocka_unit_test(after_a_new_beginning_marked_vms_end_as_well),
         cmocka_unit_test(leaving_says_so_only_when_nothing_runs_here),
+        cmocka_unit_test(a_daemon_announces_its_exit_only_after_its_last_result_is_committed),
         cmocka_unit_test(a_libvirt_that_hangs_makes_nobody_leave_late),
         cmocka_unit_test(leaving_is_said_until_it_is_heard),
         cmocka_unit_test(who_leaves_waits_for_a_quorum_of_a_moment_ago),
