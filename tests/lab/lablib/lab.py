@@ -177,7 +177,9 @@ class Lab:
         if self.settings.get("from_setup"):
             return self._transport_from_setup(self.settings["from_setup"])
         if not self.large:
-            return FAST.replace("TOKEN_MS", os.environ.get("LAB_TOKEN_MS", "300"))
+            # After a split, four hosts on two cores can take longer than half of 300 ms to read each other's join
+            # messages. corosync then discards them as outdated, and never forms a ring again.
+            return FAST.replace("TOKEN_MS", os.environ.get("LAB_TOKEN_MS", "300" if len(self.hosts) <= 3 else "1000"))
         # corosync.conf(5): above 32 nodes, join messages must be spread out. 50 and 0 are the defaults.
         join, send_join = (500, 80) if self.very_large else (50, 0)
         return LARGE.format(token=os.environ.get("LAB_TOKEN_MS", max(5000, 150 * len(self.hosts))), join=join,
