@@ -6,6 +6,10 @@ import tempfile
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 
+# These save CPU time: the page needs no emulated GPU, and each load can reuse the process of the previous one.
+LEAN = ("disable-gpu", "disable-software-rasterizer", "disable-extensions",
+        "disable-features=BackForwardCache,RenderDocument,ProactivelySwapBrowsingInstance")
+
 
 @contextlib.contextmanager
 def opened(*more):
@@ -15,7 +19,8 @@ def opened(*more):
     options.binary_location = shutil.which("chromium")
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
     for one in ("headless=new", "no-sandbox", "disable-quic", "no-first-run", "disable-background-networking",
-                "disable-component-update", "disable-sync", "hide-scrollbars", f"user-data-dir={profile}", *more):
+                "disable-component-update", "disable-sync", "hide-scrollbars", f"user-data-dir={profile}",
+                *LEAN, *more):
         options.add_argument("--" + one)
     driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
     try:

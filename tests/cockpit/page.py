@@ -16,7 +16,7 @@ class Page:
 
     def until(self, what, look):
         """Waits until look() is true, and returns that."""
-        end = time.monotonic() + PATIENCE_S
+        begin = time.monotonic()
         while True:
             try:
                 seen = look()
@@ -24,9 +24,10 @@ class Page:
                 seen = None
             if seen:
                 return seen
-            if time.monotonic() > end:
+            waited_s = time.monotonic() - begin
+            if waited_s > PATIENCE_S:
                 raise AssertionError(f"not seen: {what}; {self.complaints()} {self.text('body')[:2000]}")
-            time.sleep(0.05)
+            time.sleep(min(0.05 + waited_s / 3, 0.5))  # each look takes CPU time from what it waits for
 
     def all(self, css):
         return self.driver.find_elements("css selector", css)

@@ -4,7 +4,7 @@ import random
 from simulated import THREE
 
 MARKUP = "<img src=x onerror=alert(3)>"
-UNTIL = "until {}; do sleep 0.05; done"
+UNTIL = "until {}; do sleep 0.2; done"
 
 
 def show(page, scene, place="/", **options):

@@ -29,7 +29,7 @@ clusterctl volume add vol1 --source /srv/vol1
 clusterctl fence add pdu --agent fence_test --nodes node1,node2,node3 host.node{1=node1,2=node2,3=node3} --no-wait
 for vm in db1 web1 web2 spare; do mkdomain $vm | clusterctl vm add -; done
 clusterctl vm start db1 --node node1; clusterctl vm start web1 --node node2; clusterctl vm start web2 --node node3
-while clusterctl status | grep -q 'not confirmed to work'; do sleep 0.05; done
+while clusterctl status | grep -q 'not confirmed to work'; do sleep 0.3; done
 """
 
 

@@ -45,7 +45,8 @@ PARTS = [
     ("lint", 30, [*PRODUCT, *NO_DOCS, "tests", "autogen.sh", ".clang-format", ".clang-tidy"], "tests/lint"),
     ("tarball", 1, EVERYTHING, "tests/tarball"),
     ("distcheck", 12, EVERYTHING, "cd build/run && make -s -j2 distcheck TESTS= "  # "check" runs the tests
-     "DISTCHECK_CONFIGURE_FLAGS=$(./config.status --config | grep -o -e --enable-werror)"),
+     "DISTCHECK_CONFIGURE_FLAGS=\"$(./config.status --config | "  # the same flags, so that ccache has the objects
+     "grep -o -e --enable-werror -e \"'CFLAGS=[^']*'\" | paste -s)\""),
     ("check", 20, EVERYTHING, f"{SANITIZED} check SIM_SEEDS=60"),
     ("damage", 15, CODE, f"{SANITIZED} tests/faults/damage && build/fuzz/tests/faults/damage"),
     ("faults", 60, CODE, "tests/faults/long"),

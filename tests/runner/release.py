@@ -15,15 +15,15 @@ JOBS = 2
 BUDGET_S = 2 * 3600
 PREPARATIONS_S = 5 * 60  # mostly the build of the previous release
 
-# These run two at a time. The default list has more: a failover, fencing, a partition, a drain and migrations.
+# These run two at a time. The default list has more: a failover, fencing, a partition, drains and migrations.
 LAB_TESTS = """
     upgrade-beside-older upgrade-level-10 upgrade-stopped
     forecast-storage-network forecast-watchdog-two
-    failover-stale-lock
+    failover-stale-lock drain-failback
     vm-restart-checks vm-restart-random vm-pending vm-same-hardware
     backup-damage backup-markers backup-policy backup-replace backup-restore
     fence-disks quorum-keep-two-hosts witness-copied witness-slow witness-split
-    migrate-96-gib migrate-exclusive migrate-warm-faults mirror-host-dies
+    migrate-96-gib migrate-exclusive migrate-warm-faults mirror-live mirror-host-dies
     disk-last-copy disk-locks volume-lvm
     replica-failover
     views-agree
@@ -58,7 +58,7 @@ def tests() -> list[catalog.Test]:
     side_by_side = [*(labs[name] for name in LAB_TESTS),
                     _command("journal", 6, catalog.SIMULATORS, f"{catalog.JSIM} --seeds 2001..12000", alone=False)]
     return [
-        _command("default", 30, catalog.EVERYTHING, "tests/run"),  # the estimate includes the build
+        _command("default", 17, catalog.EVERYTHING, "tests/run"),  # the estimate includes the build
         *sorted(side_by_side, key=lambda test: -test.guessed_s),
         *catalog.by_name(catalog.agent_tests(), AGENT_TESTS),
         _command("sim", 9, catalog.SIMULATORS, f"{catalog.SIM} --seeds 1101..2100"),

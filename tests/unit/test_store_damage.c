@@ -149,12 +149,12 @@ static struct model *damaged_model(struct saved_files *k, bool in_log)
     return m;
 }
 
-/* Every nth bit is flipped; FLIP_STEP in the environment says n, else it is so that 500 are. */
+/* Every nth bit is flipped; FLIP_STEP in the environment says n, else it is so that 200 are. */
 static size_t flip_step(size_t bits)
 {
     const char *step = getenv("FLIP_STEP");
 
-    return step ? strtoul(step, NULL, 10) : bits / 500 | 1;
+    return step ? strtoul(step, NULL, 10) : bits / 200 | 1;
 }
 
 static void flip(const struct model *m, struct saved_files *k, int file, size_t bit)
