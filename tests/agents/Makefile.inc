@@ -82,42 +82,42 @@ EXTRA_DIST += tests/agents/run tests/agents/one tests/agents/corpus tests/agents
 	tests/agents/t_take_over.py \
 	tests/agents/t_volumes.py \
 	tests/agents/t_warm.py
-tests_agents_fuzz_state_SOURCES = tests/agents/fuzz_state.c $(FUZZ_MAIN)
+tests_agents_fuzz_state_SOURCES = tests/agents/fuzz_state.c
 tests_agents_fuzz_state_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_state_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_state_LDADD = libagents.a libdomain.a libcommon.a $(XML_LIBS) $(XXHASH_LIBS)
-tests_agents_fuzz_growing_SOURCES = tests/agents/fuzz_growing.c $(FUZZ_MAIN)
+tests_agents_fuzz_state_LDADD = $(FUZZ_MAIN) libagents.a libdomain.a libcommon.a $(XML_LIBS) $(XXHASH_LIBS)
+tests_agents_fuzz_growing_SOURCES = tests/agents/fuzz_growing.c
 tests_agents_fuzz_growing_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_growing_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_growing_LDADD = libagents.a libdomain.a libcommon.a $(XML_LIBS) $(XXHASH_LIBS)
-tests_agents_fuzz_qcow2_SOURCES = tests/agents/fuzz_qcow2.c $(FUZZ_MAIN)
+tests_agents_fuzz_growing_LDADD = $(FUZZ_MAIN) libagents.a libdomain.a libcommon.a $(XML_LIBS) $(XXHASH_LIBS)
+tests_agents_fuzz_qcow2_SOURCES = tests/agents/fuzz_qcow2.c
 tests_agents_fuzz_qcow2_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_qcow2_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_qcow2_LDADD = libagents.a libcommon.a
-tests_agents_fuzz_volume_id_SOURCES = tests/agents/fuzz_volume_id.c $(FUZZ_MAIN)
+tests_agents_fuzz_qcow2_LDADD = $(FUZZ_MAIN) libagents.a libcommon.a
+tests_agents_fuzz_volume_id_SOURCES = tests/agents/fuzz_volume_id.c
 tests_agents_fuzz_volume_id_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_volume_id_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_volume_id_LDADD = libagents.a libcommon.a
-tests_agents_fuzz_kept_SOURCES = tests/agents/fuzz_kept.c $(FUZZ_MAIN)
+tests_agents_fuzz_volume_id_LDADD = $(FUZZ_MAIN) libagents.a libcommon.a
+tests_agents_fuzz_kept_SOURCES = tests/agents/fuzz_kept.c
 tests_agents_fuzz_kept_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_kept_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_kept_LDADD = libagents.a libcommon.a
-tests_agents_fuzz_qemu_SOURCES = tests/agents/fuzz_qemu.c $(FUZZ_MAIN)
+tests_agents_fuzz_kept_LDADD = $(FUZZ_MAIN) libagents.a libcommon.a
+tests_agents_fuzz_qemu_SOURCES = tests/agents/fuzz_qemu.c
 tests_agents_fuzz_qemu_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_qemu_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_qemu_LDADD = libagents.a libcommon.a $(XML_LIBS) $(XXHASH_LIBS)
-tests_agents_fuzz_guest_info_SOURCES = tests/agents/fuzz_guest_info.c $(FUZZ_MAIN)
+tests_agents_fuzz_qemu_LDADD = $(FUZZ_MAIN) libagents.a libcommon.a $(XML_LIBS) $(XXHASH_LIBS)
+tests_agents_fuzz_guest_info_SOURCES = tests/agents/fuzz_guest_info.c
 tests_agents_fuzz_guest_info_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_guest_info_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_guest_info_LDADD = libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS)
-tests_agents_fuzz_drbd_SOURCES = tests/agents/fuzz_drbd.c $(FUZZ_MAIN)
+tests_agents_fuzz_guest_info_LDADD = $(FUZZ_MAIN) libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS)
+tests_agents_fuzz_drbd_SOURCES = tests/agents/fuzz_drbd.c
 tests_agents_fuzz_drbd_CFLAGS = $(AM_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_drbd_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_drbd_LDADD = libagents.a libcommon.a
-tests_agents_fuzz_rbd_lock_SOURCES = tests/agents/fuzz_rbd_lock.c agents/vm/rbd_lock.c $(FUZZ_MAIN)
+tests_agents_fuzz_drbd_LDADD = $(FUZZ_MAIN) libagents.a libcommon.a
+tests_agents_fuzz_rbd_lock_SOURCES = tests/agents/fuzz_rbd_lock.c agents/vm/rbd_lock.c
 tests_agents_fuzz_rbd_lock_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(XML_CFLAGS) $(FUZZ_FLAGS)
 tests_agents_fuzz_rbd_lock_LDFLAGS = $(FUZZ_FLAGS)
-tests_agents_fuzz_rbd_lock_LDADD = libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS)
+tests_agents_fuzz_rbd_lock_LDADD = $(FUZZ_MAIN) libagents.a libdomain.a libcommon.a $(JSON_LIBS) $(XML_LIBS)
 
 check_PROGRAMS += tests/agents/test_rbd_lock
 tests_agents_test_rbd_lock_SOURCES = tests/agents/test_rbd_lock.c tests/agents/shell.h agents/vm/rbd_lock.c
@@ -154,10 +154,10 @@ tests_agents_test_host_storage_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFL
 tests_agents_test_host_storage_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(JSON_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_host_storage
-tests_fuzz_fuzz_host_storage_SOURCES = tests/fuzz/fuzz_host_storage.c $(host_storage_sources) $(FUZZ_MAIN)
+tests_fuzz_fuzz_host_storage_SOURCES = tests/fuzz/fuzz_host_storage.c $(host_storage_sources)
 tests_fuzz_fuzz_host_storage_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_host_storage_LDFLAGS = $(FUZZ_FLAGS)
-tests_fuzz_fuzz_host_storage_LDADD = libcommon.a $(JSON_LIBS)
+tests_fuzz_fuzz_host_storage_LDADD = $(FUZZ_MAIN) libcommon.a $(JSON_LIBS)
 
 check_PROGRAMS += tests/agents/test_guest_luns
 tests_agents_test_guest_luns_SOURCES = tests/agents/test_guest_luns.c agents/host/guest_luns_text.c
@@ -165,9 +165,10 @@ tests_agents_test_guest_luns_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(JSON_CFLAG
 tests_agents_test_guest_luns_LDADD = $(CMOCKA_LIBS)
 
 noinst_PROGRAMS += tests/fuzz/fuzz_guest_luns
-tests_fuzz_fuzz_guest_luns_SOURCES = tests/fuzz/fuzz_guest_luns.c agents/host/guest_luns_text.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_guest_luns_SOURCES = tests/fuzz/fuzz_guest_luns.c agents/host/guest_luns_text.c
 tests_fuzz_fuzz_guest_luns_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(FUZZ_FLAGS)
 tests_fuzz_fuzz_guest_luns_LDFLAGS = $(FUZZ_FLAGS)
+tests_fuzz_fuzz_guest_luns_LDADD = $(FUZZ_MAIN)
 
 check_PROGRAMS += tests/agents/test_reboot
 tests_agents_test_reboot_SOURCES = tests/agents/test_reboot.c agents/host/update_reboot.c
