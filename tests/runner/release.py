@@ -61,7 +61,7 @@ def tests() -> list[catalog.Test]:
         _command("default", 17, catalog.EVERYTHING, "tests/run"),  # the estimate includes the build
         *sorted(side_by_side, key=lambda test: -test.guessed_s),
         *catalog.by_name(catalog.agent_tests(), AGENT_TESTS),
-        _command("sim", 9, catalog.SIMULATORS, f"{catalog.SIM} --seeds 1101..2100"),
+        _command("sim", 9, catalog.SIMULATORS, f"{catalog.SIM} --seeds 1051..2050"),
         *catalog.by_name(catalog.parts(), PARTS),
         *(_timed(labs[name]) for name in TIMED_LAB_TESTS),
         _benchmark("moves", 3, pairs=5),
