@@ -84,7 +84,7 @@ def a_stop_spares_only_a_writing_guest_even_if_libvirtd_hangs():
     with hung_libvirtd(1):
         answer = vm(1, "stop", CRM_meta_timeout="6000", spare_writing="1")
     expect("writing: yes" not in answer.out, answer)
-    until("the idle guest is off", lambda: vm.line(1) is None or vm.line(1)[4] == "pid=0")
+    until("the idle guest is off", lambda: (line := vm.line(1)) is None or line[4] == "pid=0")
 
 
 @test
