@@ -96,7 +96,7 @@ def an_unfinished_snapshot_revert_leaves_a_marker_file_that_prevents_a_start():
         return {"change": f"snapshot-{what}", "change_name": name, **checked}
 
     def revert_halfway():
-        with qemu_img_replaced('case "$2 $4" in "-a "*top*) exit 1;; esac; exec /usr/bin/qemu-img "$@"'):
+        with qemu_img_replaced('case "$*" in *" -a "*top*) exit 1;; esac; exec /usr/bin/qemu-img "$@"'):
             vm.fails(1, "change_disks", **change("revert"))
         vm.fails(2, "start", "the revert to snapshot 'before' did not finish", **checked)
 
