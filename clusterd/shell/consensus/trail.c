@@ -51,7 +51,8 @@ static bool get_vm_name_of_event(const struct trail *t, const struct event *e, c
     return true;
 }
 
-/* Appends details that only the state has: a fence job's target, or whether a joining node has rebooted. */
+/* Appends details that only the state has: a fence job's target, whether a joining node has rebooted, and
+ * that an election has no time of its own. */
 static void append_node_detail_to_text(const struct state *st, const struct event *e, const struct job *job,
                                        char *text, size_t size)
 {
@@ -61,9 +62,11 @@ static void append_node_detail_to_text(const struct state *st, const struct even
 
     if (job != NULL && job->kind == JOB_FENCE && state_node(st, job->to) != NULL) {
         /* name the target, because one fence device can fence several nodes at a time */
-        snprintf(text + len, size - len, " (of node '%s')", st->node[job->to].name);
+        snprintf(text + len, size - len, " (the target was node '%s')", st->node[job->to].name);
     } else if (e->kind == EV_NODE_UP && n != NULL && boot != NULL) {
         snprintf(text + len, size - len, strcmp(n->boot, boot) == 0 ? " again" : " after a boot");
+    } else if (e->kind == EV_OPEN && e->time_ms != 0) { /* it has the previous entry's time */
+        snprintf(text + len, size - len, " (elected after the time shown)");
     }
 }
 
