@@ -436,7 +436,7 @@
 {"job rejected: volume _ cannot be activated while this node starts a VM on it or copies its disks (D#)", true},
 {"job deactivate: volume _ is being removed", false},
 {"job-result rejected: the result is ignored, because task # is no longer in progress on node #", false},
-{"job-result: fence _ on node _ done (the target was node _)", false},
+{"job-result: fence _ on node _ done (of node _)", false},
 {"job-result: fence _ on node _ done", true},
 {"job-result: fence _ on node _ failed (exit code #)", false},
 {"job-result: query fence device _ on node _ done, the power is on", false},

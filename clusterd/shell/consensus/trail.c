@@ -62,7 +62,7 @@ static void append_node_detail_to_text(const struct state *st, const struct even
 
     if (job != NULL && job->kind == JOB_FENCE && state_node(st, job->to) != NULL) {
         /* name the target, because one fence device can fence several nodes at a time */
-        snprintf(text + len, size - len, " (the target was node '%s')", st->node[job->to].name);
+        snprintf(text + len, size - len, " (of node '%s')", st->node[job->to].name);
     } else if (e->kind == EV_NODE_UP && n != NULL && boot != NULL) {
         snprintf(text + len, size - len, strcmp(n->boot, boot) == 0 ? " again" : " after a boot");
     } else if (e->kind == EV_OPEN && e->time_ms != 0) { /* it has the previous entry's time */
