@@ -31,17 +31,6 @@ static char vm_agent[4096]; /* what a transcript puts there */
 static bool ready, fresh;
 static uint32_t talks = 1; /* clusterctl reaches it */
 
-/* These replace the C library's. No test cuts this machine's power, so a flush would only take time. */
-int fsync(int)
-{
-    return 0;
-}
-
-int fdatasync(int)
-{
-    return 0;
-}
-
 void answer(void *self, uint64_t request, int rc, const struct err *err, uint64_t op)
 {
     const struct host *h = self;
