@@ -12,7 +12,6 @@ static const char *job_verb_phrase(enum job_kind kind)
 {
     static const char *const phrases[JOB_KINDS] = {
         [JOB_PROBE] = "check the status of",
-        [JOB_FENCE_STATUS] = "query fence device",
         [JOB_VOLUME_START] = "activate volume",
         [JOB_VOLUME_STOP] = "deactivate volume",
         [JOB_LOCK_HOLD] = "lock a test file (to check that other nodes see the lock) on volume",
@@ -27,13 +26,11 @@ static const char *job_verb_phrase(enum job_kind kind)
         [JOB_RELEASE] = "let the external host resume",
         [JOB_TAKE_OVER] = "take over",
         [JOB_ALERT] = "send alert",
-        [JOB_KEY] = "register the disk reservation key for fence device",
         [JOB_VOLUME_LOOK] = "check the status of volume",
         [JOB_MAKE_DISKS] = "prepare target disks for",
         [JOB_FINISH_SAVE] = "check the interrupted save of",
         [JOB_CHANGE_DISKS] = "change the disks of",
         [JOB_POWER_OFF] = "shut down host",
-        [JOB_POWER_ON] = "power a host on with device",
         [JOB_WAKE_ON_LAN] = "send a Wake-on-LAN packet to",
         [JOB_HOST_PREPARE] = "prepare the update of host",
         [JOB_HOST_RECORD] = "record the state of host",
@@ -55,6 +52,18 @@ static const char *job_verb_phrase(enum job_kind kind)
     return phrases[kind] != NULL ? phrases[kind] : job_row(kind)->word;
 }
 
+/* Names the target first, because the agent runs on another node. */
+static void describe_fence_device_job(const struct state *s, enum job_kind kind, const char *device,
+                                      uint32_t target, uint32_t agent_node, char *out, size_t size)
+{
+    text_format(out, size, "%s node '%s' by device '%s' from node '%s'",
+                kind == JOB_FENCE      ? "fence"
+                : kind == JOB_POWER_ON ? "power on"
+                : kind == JOB_KEY      ? "register the disk reservation key of"
+                                       : "query the status of",
+                describe_node_name(s, target), device, describe_node_name(s, agent_node));
+}
+
 static void describe_job(const struct state *s, const struct event *e, char *out, size_t size)
 {
     enum job_kind kind = job_kind_of(e->num);
@@ -72,12 +81,7 @@ static void describe_job(const struct state *s, const struct event *e, char *out
             "register the reservation key of node '%s' on all paths to the disks of fence device '%s'",
             describe_node_name(s, e->node), e->subject);
     } else if (job_row(kind)->subject == OF_FENCE) {
-        text_format(out, size, "%s node '%s' by device '%s' from node '%s'",
-                    kind == JOB_FENCE      ? "fence"
-                    : kind == JOB_POWER_ON ? "power on"
-                    : kind == JOB_KEY      ? "register the disk reservation key of"
-                                           : "query the status of",
-                    describe_node_name(s, e->to), e->subject, describe_node_name(s, e->node));
+        describe_fence_device_job(s, kind, e->subject, e->to, e->node, out, size);
     } else if (kind == JOB_LOCK_TRY || (kind == JOB_LOCK_HOLD && e->to != 0)) {
         text_format(out, size, "%s '%s' on node '%s' against node '%s'", job_verb_phrase(kind), e->subject,
                     describe_node_name(s, e->node), describe_node_name(s, e->to));
@@ -99,6 +103,21 @@ static bool is_disk_fence_job(const struct state *s, const struct job *j)
     return f != NULL && fence_blocks_disks(s, f);
 }
 
+/* `j` is NULL if the job is no longer in the state. */
+static void describe_ended_job(const struct state *s, const struct event *e, const struct job *j, char *out,
+                               size_t size)
+{
+    if (j == NULL) {
+        text_format(out, size, "job %llu on node '%s'", (unsigned long long)e->id,
+                    describe_node_name(s, e->node));
+    } else if (job_row(j->kind)->subject == OF_FENCE) {
+        describe_fence_device_job(s, j->kind, j->subject, j->to, e->node, out, size);
+    } else {
+        text_format(out, size, "%s '%s' on node '%s'", job_verb_phrase(j->kind), j->subject,
+                    describe_node_name(s, e->node));
+    }
+}
+
 /* Describes a job's result. If the job is no longer in the state, only its number is shown. */
 static void describe_job_result(const struct state *s, const struct event *e, char *out, size_t size)
 {
@@ -108,15 +127,13 @@ static void describe_job_result(const struct state *s, const struct event *e, ch
     bool power = j && j->kind == JOB_FENCE_STATUS && (e->num == 0 || e->num == 2);
     bool absent = j && j->kind == JOB_VOLUME_LOOK && e->num == VOLUME_ABSENT; /* not a failure */
     const char *text = power || absent ? NULL : e->text;
-    char what[NAME_SIZE + 80], end[64] = "done";
+    char end[64] = "done";
 
     if (j) {
-        text_format(what, sizeof what, "%s '%s'", job_verb_phrase(j->kind), j->subject);
         if (power) {
             text_format(end, sizeof end,
-                        is_disk_fence_job(s, j)
-                            ? "done: the node being checked can%s write to the shared disks"
-                            : "done, the power is %s",
+                        is_disk_fence_job(s, j) ? "done: the queried node can%s write to the shared disks"
+                                                : "done, the power is %s",
                         is_disk_fence_job(s, j) ? (e->num == 0 ? "" : "not")
                         : e->num == 0           ? "on"
                                                 : "off");
@@ -126,12 +143,11 @@ static void describe_job_result(const struct state *s, const struct event *e, ch
             text_format(end, sizeof end, "failed (exit code %lld)", (long long)e->num);
         }
     } else {
-        text_format(what, sizeof what, "job %llu", (unsigned long long)e->id);
         text_format(end, sizeof end, "finished with exit code %llu", (unsigned long long)e->num);
     }
-    text_format(out, size, "%s on node '%s' %s%s%s%s%s", what, describe_node_name(s, e->node), end,
-                of_vm || !j ? ", VM " : "", of_vm || !j ? obs_key(e->obs) : "", text ? ": " : "",
-                text ? text : "");
+    describe_ended_job(s, e, j, out, size);
+    text_append(out, size, " %s%s%s%s%s", end, of_vm || !j ? ", VM " : "", of_vm || !j ? obs_key(e->obs) : "",
+                text ? ": " : "", text ? text : "");
     if (event_get(e, "killed") != NULL) {
         size_t len = strlen(out);
 

@@ -21,6 +21,8 @@ node_set place_kept_apart(const struct vm *vm);
 bool place_may_go_alone(const struct vm *vm);
 /* The VM that is to be together with this one and is elsewhere, or NULL. */
 const struct vm *place_held_elsewhere(const struct state *s, const struct vm *vm, uint32_t node);
+/* Appends, for example, "VM 'db', which is on node 'node2'", for a result of place_held_elsewhere(). */
+void place_append_partner(const struct state *s, const struct vm *partner, char why[TEXT_SIZE]);
 /* A rule forbids it there; why says which, and may be NULL. alone: those that a rule keeps together with it
  * do not matter. */
 bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, bool alone, char *why);

@@ -561,10 +561,9 @@ static void say_parted(const struct decide *d, const struct vm *vm, uint32_t nod
     const struct vm *other = place_may_go_alone(vm) ? place_held_elsewhere(d->s, vm, node) : NULL;
 
     if (other != NULL) {
-        text_format(why, TEXT_SIZE,
-                    "node '%s' was chosen although this breaks a 'together' rule with VM '%s', which is on "
-                    "another node",
-                    decide_node_name(d, node), other->name);
+        text_format(why, TEXT_SIZE, "node '%s' was chosen although this breaks a 'together' rule with ",
+                    decide_node_name(d, node));
+        place_append_partner(d->s, other, why);
     }
 }
 

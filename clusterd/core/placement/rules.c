@@ -175,6 +175,14 @@ const struct vm *place_held_elsewhere(const struct state *s, const struct vm *vm
     return NULL;
 }
 
+void place_append_partner(const struct state *s, const struct vm *partner, char why[TEXT_SIZE])
+{
+    const uint32_t node = node_set_first(place_bound_for(s, partner));
+
+    text_append(why, TEXT_SIZE, "VM '%s', which is %s node '%s'", partner->name,
+                vm_claim(partner, node) != NULL ? "on" : "assigned to", s->node[node].name);
+}
+
 bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, bool alone, char *why)
 {
     const struct rule *r = NULL;
@@ -203,10 +211,8 @@ bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, 
     }
     other = alone || place_may_go_alone(vm) ? NULL : place_held_elsewhere(s, vm, node);
     if (other != NULL && why != NULL) {
-        const uint32_t there = (uint32_t)__builtin_ctzll(place_bound_for(s, other)) + 1;
-
-        text_format(why, TEXT_SIZE, "a rule keeps the VM together with VM '%s', which is %s node '%s'",
-                    other->name, vm_claim(other, there) != NULL ? "on" : "assigned to", s->node[there].name);
+        text_copy(why, TEXT_SIZE, "a rule keeps the VM together with ");
+        place_append_partner(s, other, why);
     }
     return other != NULL;
 }

@@ -51,19 +51,14 @@ static bool get_vm_name_of_event(const struct trail *t, const struct event *e, c
     return true;
 }
 
-/* Appends details that only the state has: a fence job's target, whether a joining node has rebooted, and
- * that an election has no time of its own. */
-static void append_node_detail_to_text(const struct state *st, const struct event *e, const struct job *job,
-                                       char *text, size_t size)
+/* Appends whether a joining node has rebooted, and that an election has no time of its own. */
+static void append_node_detail_to_text(const struct state *st, const struct event *e, char *text, size_t size)
 {
     const struct node *n = state_node(st, e->node);
     const char *boot = event_get(e, "boot");
     size_t len = strlen(text);
 
-    if (job != NULL && job->kind == JOB_FENCE && state_node(st, job->to) != NULL) {
-        /* name the target, because one fence device can fence several nodes at a time */
-        snprintf(text + len, size - len, " (of node '%s')", st->node[job->to].name);
-    } else if (e->kind == EV_NODE_UP && n != NULL && boot != NULL) {
+    if (e->kind == EV_NODE_UP && n != NULL && boot != NULL) {
         snprintf(text + len, size - len, strcmp(n->boot, boot) == 0 ? " again" : " after a boot");
     } else if (e->kind == EV_OPEN && e->time_ms != 0) { /* it has the previous entry's time */
         snprintf(text + len, size - len, " (elected after the time shown)");
@@ -113,7 +108,7 @@ void trail_begin_history_row(struct trail *t, const struct event *e, struct hist
     core_describe(st, e, row->text, sizeof row->text);
     secret_mask_command(row->text, sizeof row->text);
     join_lines(row->text);
-    append_node_detail_to_text(st, e, job, row->text, sizeof row->text);
+    append_node_detail_to_text(st, e, row->text, sizeof row->text);
     trail_set_fields(st, e, row);
     trail_vms_begin_entry(&t->vms, st, e);
     trail_availability_begin_entry(&t->availability, t->local, e);
