@@ -10,6 +10,7 @@ libagents_a_SOURCES += \
 	agents/move/save_watch.c agents/move/save_watch.h \
 	agents/move/target.c agents/move/target.h \
 	agents/move/target_drivers.c \
+	agents/move/tls_handshake.c agents/move/tls_handshake.h \
 	agents/move/memory_data.c agents/move/memory_data.h \
 	agents/move/transport.c agents/move/transport.h
 

@@ -15,6 +15,7 @@
 #include "vm/vm.h"
 #include "move/live_switch.h"
 #include "move/memory_data.h"
+#include "move/tls_handshake.h"
 #include "move/tls_rekey.h"
 
 #define DEFAULT_DOWNTIME_MS 300   /* QEMU's default downtime */
@@ -112,6 +113,7 @@ static int call_libvirt_migrate(void *arg)
     unsigned flags = migration_flags(c);
     virTypedParameterPtr params = NULL;
     int n = 0, max = 0, rc = 0;
+    struct tls_handshake_watch handshake;
     char uri[600];
 
     build_migration_data_uri(c, uri);
@@ -134,6 +136,7 @@ static int call_libvirt_migrate(void *arg)
     if (rc == 0 && !c->resumes) { /* replace the downtime limit left by the previous migration */
         rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
     }
+    tls_handshake_watch_begin(&handshake, vm.uuid, flags);
     if (rc == 0) {
         rc = virDomainMigrateToURI3(c->dom, c->route.uri, params, (unsigned)n, flags);
     }
@@ -141,6 +144,7 @@ static int call_libvirt_migrate(void *arg)
         c->code = virGetLastErrorCode();
         save_libvirt_error(c);
     }
+    tls_handshake_watch_end(&handshake, c->why, sizeof c->why);
     virTypedParamsFree(params, n);
     return rc;
 }
@@ -336,8 +340,10 @@ static bool switch_to_newly_assigned_network(struct copying *c)
     return c->steer.changes_network;
 }
 
-static bool switch_to_next_network(struct copying *c, const char *symptom)
+static bool switch_to_next_network(struct copying *c, bool stalled)
 {
+    g_autofree char *symptom =
+        stalled ? g_strdup("stopped transferring data") : g_strconcat("failed: ", c->why, NULL);
     char fault[LANE_FAULT_SIZE];
 
     if (!lanes_have_untried_network(&c->lanes)) {
@@ -395,7 +401,7 @@ static bool prepare_retry_if_possible(struct copying *c, enum job_end attempt_re
     if (!stalled && fall_back_to_next_method(c)) {
         return true;
     }
-    return switch_to_next_network(c, stalled ? "stopped transferring data" : c->why);
+    return switch_to_next_network(c, stalled);
 }
 
 /* Resumes a post-copy migration after a network failure (C5). Each failed attempt moves on to the next
@@ -417,7 +423,7 @@ static enum job_end resume_post_copy(struct copying *c, const struct job_watch *
         if (attempt_result == JOB_DONE) {
             ocf_say("progress: step: the migration resumed after the network failure, and all memory has "
                     "been transferred");
-        } else if (lanes_switch_to_next_network(&c->lanes, c->why)) {
+        } else if (lanes_switch_to_next_network(&c->lanes, "failed during post-copy")) {
             bandwidth_share_init_and_apply(&c->steer.share, &c->lanes, c->steer.dom);
             c->limit_mib = c->steer.share.mib;
         }

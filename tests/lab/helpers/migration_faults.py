@@ -31,10 +31,14 @@ def during_copy(t, interface, source, command, fault):
     return answer.result()
 
 
-def survive(t, link, web1, drain, fault, cause):
-    source, target = sorted(t.lab.hosts, key=lambda host: host.name not in web1.hosts())
+def wait_network_up(t):
     wait_until("the network is up", lambda: all(
         node["state"] == "up" for node in t.ctl("network", "list")["networks"][0]["nodes"]), 60)
+
+
+def survive(t, link, web1, drain, fault, cause):
+    source, target = sorted(t.lab.hosts, key=lambda host: host.name not in web1.hosts())
+    wait_network_up(t)
     known, since = len(events(t)), time.time()
     command = ("node", "drain", source.name) if drain else ("vm", "migrate", "web1", "--to", target.name)
     answer = during_copy(t, link.name, source, command, lambda: fault(link.port(target), target))

@@ -1,0 +1,86 @@
+#include "move/tls_handshake.h"
+
+#include <fcntl.h>
+#include <libvirt/libvirt.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/pidfd.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/qemu.h"
+#include "common/cleanup.h"
+#include "common/units.h"
+
+#define SILENCE_MS 5000 /* allows for four retransmissions, or a busy target */
+#define POLL_MS    500
+
+/* Returns the descriptor from which the main thread waits to receive, or -1. See proc_pid_syscall(5). */
+static int find_awaited_descriptor(pid_t pid)
+{
+    char process[32], call[256], *arguments;
+
+    (void)snprintf(process, sizeof process, "/proc/%d", (int)pid);
+    (void)read_start_of_file(process, "syscall", call, sizeof call);
+    return strtol(call, &arguments, 10) == SYS_recvmsg ? (int)strtol(arguments, nullptr, 16) : -1;
+}
+
+/* QEMU's other TCP connections, such as those of network disks, do not block. */
+static bool is_silent_blocking_connection(int fd)
+{
+    struct tcp_info info;
+    socklen_t size = sizeof info;
+
+    return (fcntl(fd, F_GETFL) & O_NONBLOCK) == 0 &&
+           getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_last_data_recv >= SILENCE_MS;
+}
+
+static bool abort_handshake_if_silent(int pidfd, pid_t pid)
+{
+    const int awaited = find_awaited_descriptor(pid);
+    AUTO_CLOSE int fd = awaited >= 0 ? pidfd_getfd(pidfd, awaited, 0) : -1;
+
+    return fd >= 0 && is_silent_blocking_connection(fd) && shutdown(fd, SHUT_RDWR) == 0;
+}
+
+static void *watch_until_stopped(void *arg)
+{
+    struct tls_handshake_watch *w = arg;
+    struct pollfd stop = {.fd = w->stop_fd, .events = POLLIN};
+    pid_t pid;
+    AUTO_CLOSE int pidfd = qemu_open(w->uuid, &pid);
+
+    while (pidfd >= 0 && poll(&stop, 1, POLL_MS) <= 0) {
+        w->timed_out |= abort_handshake_if_silent(pidfd, pid);
+    }
+    return nullptr;
+}
+
+void tls_handshake_watch_begin(struct tls_handshake_watch *w, const char *uuid, unsigned flags)
+{
+    *w = (struct tls_handshake_watch){
+        .uuid = uuid, .stop_fd = (flags & VIR_MIGRATE_TLS) != 0 ? eventfd(0, EFD_CLOEXEC) : -1};
+    if (w->stop_fd >= 0 && pthread_create(&w->thread, nullptr, watch_until_stopped, w) != 0) {
+        (void)close(w->stop_fd);
+        w->stop_fd = -1;
+    }
+}
+
+void tls_handshake_watch_end(struct tls_handshake_watch *w, char *why, size_t size)
+{
+    if (w->stop_fd < 0) {
+        return;
+    }
+    (void)eventfd_write(w->stop_fd, 1);
+    (void)pthread_join(w->thread, nullptr);
+    (void)close(w->stop_fd);
+    if (w->timed_out) {
+        (void)snprintf(why, size, "QEMU's TLS handshake got no reply for %s", duration_text(SILENCE_MS).text);
+    }
+}
