@@ -61,7 +61,7 @@ static void report_exclusive_mount_problem(const struct view *v, const struct vo
     if (__builtin_popcountll(vol->online) > 1) {
         view_put_problem(problems, PROBLEM_VOLUME_MOUNTED_TWICE, vol->name,
                          "stop the volume's VMs immediately (clusterctl vm stop VM); then unmount it on "
-                         "every node and check the file system, as described in docs/troubleshooting.md",
+                         "every node and check the file system, as described in docs/storage.md",
                          "exclusive volume '%s' is mounted on more than one node: %s", vol->name,
                          view_names_text(v, vol->online, names, sizeof names));
     } else if (vol->online == 0 && held != 0) {
