@@ -178,7 +178,7 @@ struct sim {
     uint64_t request, step_request, step_retry_at;
     struct {
         uint64_t request, expires; /* a daemon that dies gives no answer */
-    } removal;                     /* the newest node removal without an answer */
+    } removal;                     /* the newest unanswered removal of a node or the witness */
     bool step_waits;
 
     /* The checks. */
@@ -554,7 +554,7 @@ void reboot_look(void);
 /* sim_operator.c, sim_setup.c, sim_commands.c */
 void drive_operator(void);
 void operator_asks(struct host *h, struct event *e); /* takes the event over */
-bool operator_awaits_node_removal(void);
+bool operator_awaits_voter_removal(void);
 struct images operator_images(int vm); /* for `vm add` */
 void operator_drains(uint32_t node);   /* until it has booted */
 /* A command at h that meets the result of an agent that is about vm (-1: none) on its way to the journal. */

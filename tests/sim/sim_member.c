@@ -361,7 +361,7 @@ static void lose_voters(void)
     char why[128];
 
     if (sh == NULL || !lun_settled(why, sizeof why) || corosync_counts_removed_node(sh) ||
-        operator_awaits_node_removal()) {
+        operator_awaits_voter_removal()) {
         return;
     }
     for (unsigned i = 0; i < sh->replica.st->ops; i++) {

@@ -23,7 +23,7 @@ struct host *operator_host(void)
     return NULL;
 }
 
-bool operator_awaits_node_removal(void)
+bool operator_awaits_voter_removal(void)
 {
     return sim.removal.request != 0 && sim.now < sim.removal.expires;
 }
@@ -32,7 +32,7 @@ void operator_asks(struct host *h, struct event *e)
 {
     uint64_t request = ++sim.request;
 
-    if (e->kind == EV_CMD_NODE_REMOVE) {
+    if (e->kind == EV_CMD_NODE_REMOVE || e->kind == EV_CMD_WITNESS_REMOVE) {
         sim.removal.request = request;
         sim.removal.expires = sim.now + 10 * SECOND;
     }
