@@ -96,7 +96,7 @@ static void add_text_cell(GString *html, const char *text)
 {
     g_autofree char *escaped = g_markup_escape_text(text, -1);
 
-    g_string_append(g_string_append(html, "<td>"), escaped);
+    g_string_append_printf(html, "<td>%s", escaped);
 }
 
 static void add_outages(GString *html, const char *kind, const struct figures *f, bool is_open)

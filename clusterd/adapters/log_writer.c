@@ -82,7 +82,7 @@ void log_writer_add(struct log_writer *w, const char *line)
     if (w->lines->len >= LOG_WRITER_BYTES_MAX) {
         w->dropped++;
     } else {
-        g_string_append_c(g_string_append(w->lines, line), '\n');
+        g_string_append_printf(w->lines, "%s\n", line);
         g_cond_signal(&w->changed);
     }
     g_mutex_unlock(&w->lock);
