@@ -151,6 +151,10 @@ void cause_from_domain_log(const char *log, struct cause *c)
             set_cause(c, said[i].kind);
         }
     }
+    /* If an incoming QEMU exits before libvirt has aborted the migration, libvirt logs a crash. */
+    if (c->kind == CAUSE_CRASHED && g_str_has_prefix(life.last, "load of migration failed")) {
+        set_cause(c, CAUSE_NO_LIFE);
+    }
     if (c->kind != CAUSE_NO_LIFE && life.signal != 0 && !was_qemu_signalled_by_libvirt(&life)) {
         set_killed_cause(&life, c);
     } else if (c->kind == CAUSE_CRASHED && life.signal != 0) {

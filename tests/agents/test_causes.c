@@ -36,6 +36,9 @@ static void the_stop_cause_is_read_from_the_domain_log(void **unused)
         {UP DOWN "crashed\n" LIBVIRT, CAUSE_PANICKED, "kernel panic"},
         {UP DOWN "failed\n" LIBVIRT, CAUSE_NO_LIFE,
          "before the guest began to run"}, /* a migration to here was called off */
+        {UP "2026-12-21T09:24:46.1Z qemu-system-x86_64: load of migration failed: Invalid argument\n" DOWN
+            "crashed\n",
+         CAUSE_NO_LIFE, "before the guest began to run"},
         {UP DOWN "saved\n" LIBVIRT, CAUSE_SAVED, "saved"},
         {UP "2026-12-21 09:24:58.738+0000: initiating migration\n" DOWN "migrated\n" LIBVIRT, CAUSE_MOVED,
          "migrated"},
