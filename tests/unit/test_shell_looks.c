@@ -52,6 +52,22 @@ static void without_quorum_libvirt_is_not_waited_for(void **state)
     kit_close(&k);
 }
 
+/* Inconclusive inventories during a long job have raised the retry delay. Then libvirtd restarts. */
+static void the_first_failed_inventory_is_retried_after_a_second(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    r = begin_look(&k);
+    k.sh->inventory.pause_ms = 9000;
+    kit_end(&k, r, 1, "libvirt: unreachable\n");
+    kit_pass(&k, 1200);
+    assert_non_null(kit_find(&k, "inventory"));
+    kit_close(&k);
+}
+
 /* The core ignores a report during the VM's job, which can be a migration of half an hour. */
 static void no_inventory_is_reported_for_a_vm_with_a_job_on_another_node(void **state)
 {
@@ -863,6 +879,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(without_quorum_libvirt_is_not_waited_for),
+        cmocka_unit_test(the_first_failed_inventory_is_retried_after_a_second),
         cmocka_unit_test(an_agent_that_ends_during_a_look_is_minded),
         cmocka_unit_test(many_agents_that_end_during_a_look_are_minded),
         cmocka_unit_test(an_inventory_does_not_override_a_newer_report),

@@ -144,14 +144,14 @@ static void refuse_job(struct jobs *js, const struct job *job, const char *why)
 /*
  * Starts reading a VM's memory on this node while job `j` is still saving it on another node, if that job
  * created a claim here (C1). No job waits for this preload; the restore job checks what was loaded.
+ * It starts even after a failed inventory: libvirt may be back, and the source waits for this node's reply.
  */
 static void start_memory_preload(struct jobs *js, const struct job *j)
 {
     const struct vm *vm = state_vm(js->local->st, j->subject);
     const struct claim *c = vm != NULL ? vm_claim(vm, js->base->cfg.self) : NULL;
-    struct run *r = c != NULL && c->index == j->id && !js->base->leaving && !js->inventory->failed
-                        ? run_new(js->runs, RUN_RECEIVE)
-                        : NULL;
+    struct run *r =
+        c != NULL && c->index == j->id && !js->base->leaving ? run_new(js->runs, RUN_RECEIVE) : NULL;
 
     if (r == NULL) {
         return;

@@ -568,6 +568,7 @@ int inventory_parse_agent_result(struct inventory *inv, const struct run_result 
 {
     struct err err = ERR_INIT;
     int rc = parse_inventory_output(res, found, &err);
+    const bool had_failed = inv->failed;
 
     inv->runs->inventory = false;
     if (rc != 0 || res->code != 0) {
@@ -575,6 +576,9 @@ int inventory_parse_agent_result(struct inventory *inv, const struct run_result 
     }
     /* While libvirt restarts, its VMs are unknown, not absent. */
     inv->failed = rc != 0 || !found->reachable;
+    if (inv->failed && !had_failed) {
+        inv->pause_ms = 0; /* starts fail until an inventory succeeds, so retry soon */
+    }
     inv->libvirt_needs_restart = !inv->failed && found->needs_restart;
     return rc;
 }
