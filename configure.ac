@@ -106,7 +106,9 @@ AM_CONDITIONAL([FUZZERS], [test "x$enable_fuzzers" = xyes])
 
 WARN_CFLAGS="-Wall -Wextra -Wpedantic -Wshadow -Wmissing-prototypes -Wpointer-arith -Wcast-qual -Wwrite-strings"
 WARN_CFLAGS="$WARN_CFLAGS -Wformat=2 -Wundef -Wvla -Wswitch-enum -Wimplicit-fallthrough"
-AC_CHECK_DECL([__clang__], [], [WARN_CFLAGS="$WARN_CFLAGS -Wlogical-op -Wduplicated-cond"])
+dnl The macros of Debian 13's GLib use __COUNTER__, which clang reports as a C2y extension.
+AC_CHECK_DECL([__clang__], [WARN_CFLAGS="$WARN_CFLAGS -Wno-c2y-extensions"],
+  [WARN_CFLAGS="$WARN_CFLAGS -Wlogical-op -Wduplicated-cond"])
 AS_IF([test "x$enable_werror" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 AS_IF([test "x$enable_sanitizers" = xyes],
   [WARN_CFLAGS="$WARN_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer"
