@@ -51,7 +51,7 @@ function summary(r) {
     const countUp = (/** @type {RecoveredVm[]} */ list) => list.filter((vm) => vm.up).length, up = countUp(r.vms);
     const vms = r.vms.length === 0 ? r.confirmed && !r.room_for && ", no VMs needed a restart"
         : `, ${up} of ${counted(r.vms.length, "VM")} up${r.ended && up > 0 ? ` after ${lasted(r.lost, r.ended)}` : ""}`;
-    const down = r.heard && r.ended && up > 0 && ` (down for at most ${lasted(r.heard, r.ended)})`;
+    const total = r.heard && r.ended && up > 0 && ` (${lasted(r.heard, r.ended)} after the last contact)`;
     const ready = r.ended && r.ready !== r.ended &&
         (r.ready ? `, ready after ${lasted(r.lost, r.ready)}` : ", not ready");
     const displaced = r.displaced.length > 0 &&
@@ -59,7 +59,7 @@ function summary(r) {
     const slowest = r.slowest && `; slowest step: ${partLabel(r.slowest.part)} ` +
         `(${seconds(r.slowest.ms)}${r.slowest.vm ? `, ${r.slowest.vm}` : ""})`;
 
-    return beginning(r) + (vms || "") + (down || "") + (ready || "") + (displaced || "") + (slowest || "");
+    return beginning(r) + (vms || "") + (total || "") + (ready || "") + (displaced || "") + (slowest || "");
 }
 
 /** @param {RecoveredVm} vm */

@@ -43,6 +43,14 @@ static unsigned count_vms_up(struct json_object *vms)
     return up;
 }
 
+/* The other durations begin with the loss of the node, and so omit the time to detect it. */
+static void print_time_since_contact(FILE *f, struct json_object *o, const char *key)
+{
+    if (!out_is_null(o, "heard")) {
+        fprintf(f, " (%s after the last contact)", out_lasted(out_text(o, "heard"), out_text(o, key)));
+    }
+}
+
 /* Prints, for example, "node3 lost at 02:14:07, fenced after 0.6 s". */
 static void print_failure_summary(FILE *f, struct json_object *recovery)
 {
@@ -59,9 +67,7 @@ static void print_failure_summary(FILE *f, struct json_object *recovery)
                 down_confirmation_method_text(recovery), out_when(lost));
     } else {
         fprintf(f, "%s lost at %s", node, out_when(lost));
-        if (!out_is_null(recovery, "heard")) {
-            fprintf(f, " (%s after the last contact)", out_lasted(out_text(recovery, "heard"), lost));
-        }
+        print_time_since_contact(f, recovery, "lost");
         if (out_is_null(recovery, "confirmed")) {
             fprintf(f, out_bool(recovery, "incomplete") ? ", outcome unknown" : ", not confirmed off yet");
         } else {
@@ -81,14 +87,6 @@ static void print_readiness(FILE *f, struct json_object *o, const char *up_key)
     }
 }
 
-/* The other durations begin with the loss. A VM may have been down since the last contact with its node. */
-static void print_downtime(FILE *f, struct json_object *o, const char *up_key)
-{
-    if (!out_is_null(o, "heard")) {
-        fprintf(f, " (down for at most %s)", out_lasted(out_text(o, "heard"), out_text(o, up_key)));
-    }
-}
-
 /* Prints, for example, ", 12 of 12 VMs up after 9.4 s". */
 static void print_count_of_vms_up(FILE *f, struct json_object *recovery)
 {
@@ -99,7 +97,7 @@ static void print_count_of_vms_up(FILE *f, struct json_object *recovery)
         fprintf(f, ", %u of %zu VM%s up", count_vms_up(vms), n, n == 1 ? "" : "s");
         if (!out_is_null(recovery, "ended") && count_vms_up(vms) > 0) {
             fprintf(f, " after %s", out_lasted(out_text(recovery, "lost"), out_text(recovery, "ended")));
-            print_downtime(f, recovery, "ended");
+            print_time_since_contact(f, recovery, "ended");
             print_readiness(f, recovery, "ended");
         }
     } else if (!out_is_null(recovery, "confirmed") && out_is_null(recovery, "room_for")) {
@@ -206,7 +204,7 @@ static void print_vm_outcome(FILE *f, struct json_object *recovered_vm, struct j
     } else if (!out_is_null(recovered_vm, "up")) {
         fprintf(f, "; up on %s after %s", out_text(recovered_vm, "to"),
                 out_lasted(out_text(recovered_vm, "lost"), out_text(recovered_vm, "up")));
-        print_downtime(f, recovered_vm, "up");
+        print_time_since_contact(f, recovered_vm, "up");
         print_readiness(f, recovered_vm, "up");
         print_step_durations(f, recovered_vm);
         if (!out_is_null(slowest_step, "hint") &&
