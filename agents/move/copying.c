@@ -82,12 +82,12 @@ static void build_migration_data_uri(const struct copying *c, char out[600])
     }
 }
 
-/* Saves libvirt's error in c->why. If the target's hook refused the VM, keeps only the hook's reason,
+/* Saves the error in c->why. If the target's hook refused the VM, keeps only the hook's reason,
  * without the command line that libvirt puts before it. */
-static void save_libvirt_error(struct copying *c)
+static void save_error(struct copying *c, const char *why)
 {
     static const char mark[] = "ocf-exit-reason:";
-    const char *why = virt_why(), *own = strstr(why, mark);
+    const char *own = strstr(why, mark);
 
     if (own == NULL) {
         (void)snprintf(c->why, sizeof c->why, "%s", why);
@@ -113,7 +113,7 @@ static int call_libvirt_migrate(void *arg)
     unsigned flags = migration_flags(c);
     virTypedParameterPtr params = NULL;
     int n = 0, max = 0, rc = 0;
-    struct tls_handshake_watch handshake;
+    bool handshake_timed_out = false;
     char uri[600];
 
     build_migration_data_uri(c, uri);
@@ -136,15 +136,13 @@ static int call_libvirt_migrate(void *arg)
     if (rc == 0 && !c->resumes) { /* replace the downtime limit left by the previous migration */
         rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
     }
-    tls_handshake_watch_begin(&handshake, vm.uuid, flags);
     if (rc == 0) {
-        rc = virDomainMigrateToURI3(c->dom, c->route.uri, params, (unsigned)n, flags);
+        rc = migrate_with_handshake_deadline(c->dom, c->route.uri, params, n, flags, &handshake_timed_out);
     }
     if (rc < 0) {
         c->code = virGetLastErrorCode();
-        save_libvirt_error(c);
+        save_error(c, handshake_timed_out ? TLS_HANDSHAKE_TIMEOUT_TEXT : virt_why());
     }
-    tls_handshake_watch_end(&handshake, c->why, sizeof c->why);
     virTypedParamsFree(params, n);
     return rc;
 }
@@ -340,10 +338,15 @@ static bool switch_to_newly_assigned_network(struct copying *c)
     return c->steer.changes_network;
 }
 
+/* Describes the last attempt's effect on its network. The caller frees the text. */
+static char *describe_symptom(const struct copying *c, bool stalled)
+{
+    return stalled ? g_strdup("stopped transferring data") : g_strconcat("failed: ", c->why, NULL);
+}
+
 static bool switch_to_next_network(struct copying *c, bool stalled)
 {
-    g_autofree char *symptom =
-        stalled ? g_strdup("stopped transferring data") : g_strconcat("failed: ", c->why, NULL);
+    g_autofree char *symptom = describe_symptom(c, stalled);
     char fault[LANE_FAULT_SIZE];
 
     if (!lanes_have_untried_network(&c->lanes)) {
@@ -423,7 +426,11 @@ static enum job_end resume_post_copy(struct copying *c, const struct job_watch *
         if (attempt_result == JOB_DONE) {
             ocf_say("progress: step: the migration resumed after the network failure, and all memory has "
                     "been transferred");
-        } else if (lanes_switch_to_next_network(&c->lanes, "failed during post-copy")) {
+            break;
+        }
+        g_autofree char *symptom = describe_symptom(c, false);
+
+        if (lanes_switch_to_next_network(&c->lanes, symptom)) {
             bandwidth_share_init_and_apply(&c->steer.share, &c->lanes, c->steer.dom);
             c->limit_mib = c->steer.share.mib;
         }

@@ -1,10 +1,10 @@
 #include "move/tls_handshake.h"
 
 #include <fcntl.h>
-#include <libvirt/libvirt.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -16,10 +16,15 @@
 #include "base/files.h"
 #include "base/qemu.h"
 #include "common/cleanup.h"
-#include "common/units.h"
 
 #define SILENCE_MS 5000 /* allows for four retransmissions, or a busy target */
 #define POLL_MS    500
+
+struct watch {
+    char uuid[VIR_UUID_STRING_BUFLEN];
+    int stop_fd;
+    bool timed_out;
+};
 
 /* Returns the descriptor from which the main thread waits to receive, or -1. See proc_pid_syscall(5). */
 static int find_awaited_descriptor(pid_t pid)
@@ -49,38 +54,37 @@ static bool abort_handshake_if_silent(int pidfd, pid_t pid)
     return fd >= 0 && is_silent_blocking_connection(fd) && shutdown(fd, SHUT_RDWR) == 0;
 }
 
+static bool is_stopped_within_poll_interval(const struct watch *w)
+{
+    return poll(&(struct pollfd){.fd = w->stop_fd, .events = POLLIN}, 1, POLL_MS) > 0;
+}
+
 static void *watch_until_stopped(void *arg)
 {
-    struct tls_handshake_watch *w = arg;
-    struct pollfd stop = {.fd = w->stop_fd, .events = POLLIN};
+    struct watch *w = arg;
     pid_t pid;
-    AUTO_CLOSE int pidfd = qemu_open(w->uuid, &pid);
+    AUTO_CLOSE int pidfd = is_stopped_within_poll_interval(w) ? -1 : qemu_open(w->uuid, &pid);
 
-    while (pidfd >= 0 && poll(&stop, 1, POLL_MS) <= 0) {
+    while (pidfd >= 0 && !is_stopped_within_poll_interval(w)) {
         w->timed_out |= abort_handshake_if_silent(pidfd, pid);
     }
     return nullptr;
 }
 
-void tls_handshake_watch_begin(struct tls_handshake_watch *w, const char *uuid, unsigned flags)
+int migrate_with_handshake_deadline(virDomainPtr dom, const char *uri, virTypedParameterPtr params,
+                                    int n_params, unsigned flags, bool *timed_out)
 {
-    *w = (struct tls_handshake_watch){
-        .uuid = uuid, .stop_fd = (flags & VIR_MIGRATE_TLS) != 0 ? eventfd(0, EFD_CLOEXEC) : -1};
-    if (w->stop_fd >= 0 && pthread_create(&w->thread, nullptr, watch_until_stopped, w) != 0) {
-        (void)close(w->stop_fd);
-        w->stop_fd = -1;
-    }
-}
+    AUTO_CLOSE int stop_fd = (flags & VIR_MIGRATE_TLS) != 0 ? eventfd(0, EFD_CLOEXEC) : -1;
+    struct watch w = {.stop_fd = stop_fd};
+    pthread_t thread;
+    const bool is_watched = stop_fd >= 0 && virDomainGetUUIDString(dom, w.uuid) == 0 &&
+                            pthread_create(&thread, nullptr, watch_until_stopped, &w) == 0;
+    const int rc = virDomainMigrateToURI3(dom, uri, params, (unsigned)n_params, flags);
 
-void tls_handshake_watch_end(struct tls_handshake_watch *w, char *why, size_t size)
-{
-    if (w->stop_fd < 0) {
-        return;
+    if (is_watched) {
+        (void)eventfd_write(stop_fd, 1);
+        (void)pthread_join(thread, nullptr);
     }
-    (void)eventfd_write(w->stop_fd, 1);
-    (void)pthread_join(w->thread, nullptr);
-    (void)close(w->stop_fd);
-    if (w->timed_out) {
-        (void)snprintf(why, size, "QEMU's TLS handshake got no reply for %s", duration_text(SILENCE_MS).text);
-    }
+    *timed_out = w.timed_out;
+    return rc;
 }

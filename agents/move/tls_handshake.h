@@ -8,19 +8,13 @@
 #ifndef CLUSTERD_AGENTS_TLS_HANDSHAKE_H
 #define CLUSTERD_AGENTS_TLS_HANDSHAKE_H
 
-#include <pthread.h>
-#include <stddef.h>
+#include <libvirt/libvirt.h>
 
-struct tls_handshake_watch {
-    const char *uuid;
-    pthread_t thread;
-    int stop_fd; /* -1: nothing is watched */
-    bool timed_out;
-};
+/* Replaces libvirt's error after a timeout, which only names the closed socket. */
+#define TLS_HANDSHAKE_TIMEOUT_TEXT "QEMU's TLS handshake got no reply"
 
-/* Watches the VM's QEMU on this host during a migration, if the libvirt flags `flags` ask for TLS. */
-void tls_handshake_watch_begin(struct tls_handshake_watch *w, const char *uuid, unsigned flags);
-/* Replaces `why` if the watch has aborted a handshake. */
-void tls_handshake_watch_end(struct tls_handshake_watch *w, char *why, size_t size);
+/* virDomainMigrateToURI3() with that deadline, which applies only if the VM's QEMU is on this host. */
+int migrate_with_handshake_deadline(virDomainPtr dom, const char *uri, virTypedParameterPtr params,
+                                    int n_params, unsigned flags, bool *timed_out);
 
 #endif
