@@ -23,6 +23,8 @@ struct qemu {
 
 /* RC_IO in a sentence for the operator. */
 #define QEMU_BLIND "/proc is not fully readable (a QEMU process may be stuck while exiting)"
+/* The last message of an incoming QEMU whose migration stream was cut off or invalid. */
+#define QEMU_LOAD_FAILED "load of migration failed"
 
 /* All QEMUs with a UUID. *out is the caller's to free. Returns their number, or RC_IO, RC_NO_MEMORY. */
 int qemu_scan(struct qemu **out);

@@ -11,6 +11,7 @@
 #include "base/files.h"
 #include "base/ocf.h"
 #include "base/pause.h"
+#include "base/qemu.h"
 #include "common/rc.h"
 #include "common/libvirt_status.h"
 
@@ -258,7 +259,7 @@ bool virt_never_switched(const char *why)
      * nothing.
      */
     return (strstr(why, "migration out") != NULL && g_str_has_suffix(why, "failed due to I/O error")) ||
-           strstr(why, "load of migration failed") != NULL;
+           strstr(why, QEMU_LOAD_FAILED) != NULL;
 }
 
 bool virt_may_have_moved(virDomainPtr dom)

@@ -152,7 +152,7 @@ void cause_from_domain_log(const char *log, struct cause *c)
         }
     }
     /* If an incoming QEMU exits before libvirt has aborted the migration, libvirt logs a crash. */
-    if (c->kind == CAUSE_CRASHED && g_str_has_prefix(life.last, "load of migration failed")) {
+    if (c->kind == CAUSE_CRASHED && g_str_has_prefix(life.last, QEMU_LOAD_FAILED)) {
         set_cause(c, CAUSE_NO_LIFE);
     }
     if (c->kind != CAUSE_NO_LIFE && life.signal != 0 && !was_qemu_signalled_by_libvirt(&life)) {
