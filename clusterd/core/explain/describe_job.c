@@ -7,11 +7,14 @@
 
 /* Returns the phrase that precedes a job's subject in the log, such as "activate volume". For start,
  * restore and fence jobs it is the job kind's name, because cli/recoveries/recoveries.c parses those
- * lines. */
+ * lines. For the job of a fence device, it precedes the target node. */
 static const char *job_verb_phrase(enum job_kind kind)
 {
     static const char *const phrases[JOB_KINDS] = {
         [JOB_PROBE] = "check the status of",
+        [JOB_POWER_ON] = "power on",
+        [JOB_FENCE_STATUS] = "query the status of",
+        [JOB_KEY] = "register the disk reservation key of",
         [JOB_VOLUME_START] = "activate volume",
         [JOB_VOLUME_STOP] = "deactivate volume",
         [JOB_LOCK_HOLD] = "lock a test file (to check that other nodes see the lock) on volume",
@@ -56,12 +59,16 @@ static const char *job_verb_phrase(enum job_kind kind)
 static void describe_fence_device_job(const struct state *s, enum job_kind kind, const char *device,
                                       uint32_t target, uint32_t agent_node, char *out, size_t size)
 {
-    text_format(out, size, "%s node '%s' by device '%s' from node '%s'",
-                kind == JOB_FENCE      ? "fence"
-                : kind == JOB_POWER_ON ? "power on"
-                : kind == JOB_KEY      ? "register the disk reservation key of"
-                                       : "query the status of",
+    text_format(out, size, "%s node '%s' by device '%s' from node '%s'", job_verb_phrase(kind),
                 describe_node_name(s, target), device, describe_node_name(s, agent_node));
+}
+
+static void describe_key_repair(const struct state *s, const char *device, uint32_t node, char *out,
+                                size_t size)
+{
+    text_format(out, size,
+                "register the reservation key of node '%s' on all paths to the disks of fence device '%s'",
+                describe_node_name(s, node), device);
 }
 
 static void describe_job(const struct state *s, const struct event *e, char *out, size_t size)
@@ -76,10 +83,7 @@ static void describe_job(const struct state *s, const struct event *e, char *out
         text_format(out, size, "wake node '%s' by Wake-on-LAN from node '%s'", describe_node_name(s, e->to),
                     describe_node_name(s, e->node));
     } else if (kind == JOB_KEY && (e->flags & EVF_REPAIR) != 0) {
-        text_format(
-            out, size,
-            "register the reservation key of node '%s' on all paths to the disks of fence device '%s'",
-            describe_node_name(s, e->node), e->subject);
+        describe_key_repair(s, e->subject, e->node, out, size);
     } else if (job_row(kind)->subject == OF_FENCE) {
         describe_fence_device_job(s, kind, e->subject, e->to, e->node, out, size);
     } else if (kind == JOB_LOCK_TRY || (kind == JOB_LOCK_HOLD && e->to != 0)) {
@@ -110,6 +114,8 @@ static void describe_ended_job(const struct state *s, const struct event *e, con
     if (j == NULL) {
         text_format(out, size, "job %llu on node '%s'", (unsigned long long)e->id,
                     describe_node_name(s, e->node));
+    } else if (j->kind == JOB_KEY && (j->flags & EVF_REPAIR) != 0) {
+        describe_key_repair(s, j->subject, e->node, out, size);
     } else if (job_row(j->kind)->subject == OF_FENCE) {
         describe_fence_device_job(s, j->kind, j->subject, j->to, e->node, out, size);
     } else {
