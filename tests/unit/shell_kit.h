@@ -92,6 +92,11 @@ int kit_command(struct kit *k, enum event_kind kind, const char *subject, const 
 
 /* shell_vm.c: kit_open(), and a volume "v" with a VM "web", which is about to be started. */
 void kit_add_vm(struct kit *k);
+/* The same, and the start succeeds. */
+void kit_run_vm(struct kit *k);
+struct vm *kit_web(const struct kit *k);
+/* Makes the node start an inventory, and returns that program. */
+struct kit_run *kit_begin_inventory(struct kit *k);
 /* Adds node 2, "other", which never comes. */
 void kit_add_node(struct kit *k);
 

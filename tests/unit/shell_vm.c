@@ -24,6 +24,24 @@ void kit_add_vm(struct kit *k)
     kit_end(k, kit_find(k, "inventory"), 0, NOTHING); /* C1: does it run here already? */
 }
 
+void kit_run_vm(struct kit *k)
+{
+    kit_add_vm(k);
+    kit_end(k, kit_find(k, "start"), 0, "state: running\n");
+}
+
+struct vm *kit_web(const struct kit *k)
+{
+    return state_vm(k->sh->replica.st, "web");
+}
+
+struct kit_run *kit_begin_inventory(struct kit *k)
+{
+    shell_look(k->sh);
+    kit_pass(k, 1200);
+    return kit_find(k, "inventory");
+}
+
 void kit_add_node(struct kit *k)
 {
     struct event e;

@@ -1,4 +1,4 @@
-/* A daemon that is asked to exit tells the cluster whether its node has left or still runs VMs (N2). */
+/* A daemon that is asked to exit reports whether its node has left or still runs VMs (N2). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 #include "core/state_edit.h"
 #include "tests/unit/shell_kit.h"
 
-static void leaving_says_so_only_when_nothing_runs_here(void **state)
+static void a_node_leaves_only_if_it_runs_no_vm(void **state)
 {
     struct kit k;
 
@@ -22,20 +22,19 @@ static void leaving_says_so_only_when_nothing_runs_here(void **state)
     kit_add_vm(&k);
     shell_leave(k.sh);
     kit_pass(&k, 500);
-    assert_false(shell_may_exit(k.sh)); /* an agent is at work */
+    assert_false(shell_may_exit(k.sh)); /* an agent is running */
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
     kit_pass(&k, 500);
     assert_true(shell_may_exit(k.sh));
     assert_true(state_node(shell_state(k.sh), 1)->stopped);
     kit_close(&k);
-    kit_add_vm(&k); /* the same with an agent that goes on for longer than the daemon may take to end */
+    kit_add_vm(&k); /* the same with an agent that runs longer than the daemon may take to exit */
     shell_leave(k.sh);
     kit_pass(&k, 8000);
     assert_true(shell_may_exit(k.sh));
     assert_true(state_node(shell_state(k.sh), 1)->stopped);
     kit_close(&k);
-    kit_add_vm(&k); /* and one that sends a VM which arrives paused: without its word that one would have
-                       crashed (C5) */
+    kit_add_vm(&k); /* without this agent's result, a VM that arrives paused would count as crashed (C5) */
     k.sh->runs.first->job.kind = JOB_MIGRATE;
     k.sh->runs.first->job.flags = EVF_PAUSED;
     shell_leave(k.sh);
@@ -63,8 +62,8 @@ static void a_daemon_announces_its_exit_only_after_its_last_result_is_committed(
     kit_close(&k);
 }
 
-/* N2: the host is empty and goes off. Said to be stopped, it would be lost, and fenced while it boots. */
-static void a_libvirt_that_hangs_makes_nobody_leave_late(void **state)
+/* N2: an empty host powers off. If it reported only a stopped daemon, it would be fenced while it boots. */
+static void a_hung_libvirt_does_not_delay_leaving(void **state)
 {
     struct kit_run *r;
     struct kit k;
@@ -87,8 +86,8 @@ static void a_libvirt_that_hangs_makes_nobody_leave_late(void **state)
     kit_close(&k);
 }
 
-/* N2: while a job for it is in flight the cluster does not believe it, and the host would be fenced. */
-static void leaving_is_said_until_it_is_heard(void **state)
+/* N2: the cluster ignores the announcement while the node has a job, and would then fence the host. */
+static void leaving_is_announced_until_it_is_accepted(void **state)
 {
     struct job *j;
     struct kit k;
@@ -98,7 +97,7 @@ static void leaving_is_said_until_it_is_heard(void **state)
     j = state_add_job(k.sh->replica.st, 9999, JOB_VOLUME_START);
     assert_non_null(j);
     j->node = 1;
-    j->session = 1; /* another daemon's: it is not begun here */
+    j->session = 1; /* an earlier daemon's job, which this one does not start */
     shell_leave(k.sh);
     kit_pass(&k, 500);
     assert_false(shell_may_exit(k.sh));
@@ -110,8 +109,8 @@ static void leaving_is_said_until_it_is_heard(void **state)
     kit_close(&k);
 }
 
-/* Corosync has a new list of nodes, and counts anew: whoever is asked to end in that moment still says so. */
-static void who_leaves_waits_for_a_quorum_of_a_moment_ago(void **state)
+/* corosync drops the quorum briefly after a change of its node list. An exit must still be announced. */
+static void a_leaving_node_waits_for_a_quorum_that_it_has_just_lost(void **state)
 {
     struct kit k;
 
@@ -131,7 +130,7 @@ static void who_leaves_waits_for_a_quorum_of_a_moment_ago(void **state)
     kit_pass(&k, 500);
     shell_view(k.sh, 1, 1, false, 2);
     shell_leave(k.sh);
-    kit_pass(&k, 2000); /* it does not come back */
+    kit_pass(&k, 2000); /* the quorum does not return */
     assert_true(shell_may_exit(k.sh));
     kit_close(&k);
 }
@@ -139,11 +138,11 @@ static void who_leaves_waits_for_a_quorum_of_a_moment_ago(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(leaving_says_so_only_when_nothing_runs_here),
+        cmocka_unit_test(a_node_leaves_only_if_it_runs_no_vm),
         cmocka_unit_test(a_daemon_announces_its_exit_only_after_its_last_result_is_committed),
-        cmocka_unit_test(a_libvirt_that_hangs_makes_nobody_leave_late),
-        cmocka_unit_test(leaving_is_said_until_it_is_heard),
-        cmocka_unit_test(who_leaves_waits_for_a_quorum_of_a_moment_ago),
+        cmocka_unit_test(a_hung_libvirt_does_not_delay_leaving),
+        cmocka_unit_test(leaving_is_announced_until_it_is_accepted),
+        cmocka_unit_test(a_leaving_node_waits_for_a_quorum_that_it_has_just_lost),
     };
 
     return cmocka_run_group_tests_name("shell_leave", tests, NULL, NULL);

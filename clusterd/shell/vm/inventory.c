@@ -576,8 +576,8 @@ int inventory_parse_agent_result(struct inventory *inv, const struct run_result 
     }
     /* While libvirt restarts, its VMs are unknown, not absent. */
     inv->failed = rc != 0 || !found->reachable;
-    if (inv->failed && !had_failed) {
-        inv->pause_ms = 0; /* starts fail until an inventory succeeds, so retry soon */
+    if (inv->failed && !had_failed) { /* starts fail until an inventory succeeds, so retry soon */
+        schedule_or_reset_inventory_retry(inv, false);
     }
     inv->libvirt_needs_restart = !inv->failed && found->needs_restart;
     return rc;
