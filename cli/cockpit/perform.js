@@ -9,8 +9,6 @@ import {affectedVms, dryRun, hasDryRun, plansMoves, possibleNodes} from "./previ
 import {runOperations} from "./run_operations.js";
 import {runTask} from "./run_task.js";
 
-/** Lets a click that ended the editing of a field reach its button before the preview moves that button. */
-const PREVIEW_DELAY_MS = 300;
 /** The view that lists an object, by the command that removes the object. */
 const LISTS = new Map([["vm remove", "vms"], ["volume remove", "volumes"], ["node remove", ""]]);
 
@@ -45,10 +43,8 @@ function previewArea(command, form) {
     const area = element("div", {class: "preview", "aria-live": "polite"});
     /** @type {ReturnType<typeof dryRun>|null} */
     let current = null;
-    let timer = 0;
 
     function clear() {
-        clearTimeout(timer);
         current?.stop();
         current = null;
         area.replaceChildren();
@@ -70,13 +66,7 @@ function previewArea(command, form) {
         }
     }
 
-    function showSoon() {
-        clearTimeout(timer);
-        timer = window.setTimeout(() => (document.querySelector("dialog button:active") ? showSoon() : show()),
-            PREVIEW_DELAY_MS);
-    }
-
-    return {element: area, clear, show, showSoon};
+    return {element: area, clear, show};
 }
 
 /**
@@ -154,6 +144,7 @@ async function showCommand(box, action, subject) {
     function describe() {
         line.textContent = runsOf(command, form.read()).map((values) => commandLine(command, values)).join("\n");
         previewButton.hidden = !hasDryRun(command, form.read()) || (form.isEmpty && !action.slow);
+        pane.classList.toggle("fills-in-later", hasDryRun(command, form.read()) || Boolean(action.places));
         submit.disabled = previewButton.disabled = form.isUnchanged();
     }
 
@@ -191,7 +182,7 @@ async function showCommand(box, action, subject) {
     form.element.oninput = describe;
     form.element.onchange = () => {
         describe();
-        action.slow ? preview.clear() : preview.showSoon();
+        action.slow ? preview.clear() : preview.show();
     };
     form.element.onsubmit = (event) => {
         event.preventDefault();

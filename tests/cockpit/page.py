@@ -43,18 +43,11 @@ class Page:
             return next((b for b in self.all(f"{css} button") if b.text.startswith(words) and b.is_enabled()), None)
         return self.until(f"button '{words}'", find)
 
-    def _press(self, button):
-        """A preview can move the buttons of a form at any moment, so that the mouse misses them."""
-        if self.driver.execute_script("return !!arguments[0].closest('dialog:has(.preview)')", button):
-            button.send_keys(Keys.ENTER)
-        else:
-            button.click()
-
     def click(self, words, css="body"):
-        self._press(self.button(words, css))
+        self.button(words, css).click()
 
     def click_submit(self):
-        self.until("the form", lambda: self.all("dialog button[form]:enabled"))[0].send_keys(Keys.ENTER)
+        self.until("the form", lambda: self.all("dialog button[form]:enabled"))[0].click()
 
     def card(self, title):
         """A selector for the card with this title."""

@@ -387,6 +387,17 @@ def test_errors_are_put_in_the_terms_of_the_form(page):
         assert [got["message"], got["hint"], got["ids"]] == expected, got
 
 
+def test_a_preview_does_not_move_the_buttons(page):
+    show(page, "/vms")
+    select_vms(page, "db1", "web1")
+    page.click("Edit", ".choice")
+    page.fill("add_tags=", "q1")
+    before = page.button("Preview").rect
+    page.click("Preview")
+    page.see("web1", "dialog .preview")
+    assert page.button("Preview").rect == before
+
+
 def test_a_command_for_many_vms_separates_results_from_errors(page):
     show(page, "/vms", THREE + "clusterctl vm set db1 web2 tags=$(seq -s, 1000 1050)")
     select_vms(page, "db1", "web1", "web2")
