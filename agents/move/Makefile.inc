@@ -33,6 +33,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/move/mirror_exact.c \
 	agents/move/mirror_undo.c \
 	agents/move/mirror_watch.c \
+	agents/move/pin_image.c agents/move/pin_image.h \
 	agents/move/placeholder.h \
 	agents/move/placeholder_create.c \
 	agents/move/placeholder_plan.c \

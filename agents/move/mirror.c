@@ -22,6 +22,7 @@
 #include "vm/snapshots.h"
 #include "vm/switches.h"
 #include "vm/vm.h"
+#include "move/pin_image.h"
 #include "move/reuse.h"
 
 #define POLL_MS   100
@@ -106,7 +107,7 @@ static int start_block_copy(const struct mirror *v)
     const char *xml = v->xml != NULL ? v->xml : made;
     int n = 0, max = 0, rc = 0;
 
-    if (xml == NULL) {
+    if (xml == NULL || pin_image(m.dom, v->disk, &why) != RC_OK) {
         return why.rc;
     }
     if (ocf_int("limit") > 0) {
@@ -531,6 +532,7 @@ static int call_with_connection_of_action(struct action *a, int (*fn)(void))
     m.conn = a->conn;
     m.dom = a->dom;
     rc = fn();
+    unpin_images(m.dom);
     a->conn = m.conn;
     a->dom = m.dom;
     mirrors_fini(&m);

@@ -16,6 +16,7 @@
 #include "disk/copy_data.h"
 #include "disk/image.h"
 #include "disk/image_set.h"
+#include "move/pin_image.h"
 #include "volume/volume.h"
 
 #define LIST_MAX     (1u << 20)
@@ -364,6 +365,7 @@ static int run_rescue(struct action *a)
         }
         cleanup_close(&fds[i]);
     }
+    unpin_images(a->dom);
     return rc;
 }
 

@@ -11,6 +11,7 @@
 
 #include "disk/image_set.h"
 #include "domain/xml_read.h"
+#include "move/pin_image.h"
 #include "vm/ownership.h"
 #include "volume/volume.h"
 
@@ -39,22 +40,19 @@ static enum job_state query_job(const struct rescue *r)
 }
 
 /*
- * Ends the block copy. QEMU reopens a raw image by its path when it stops writing to it, and fails if it
- * cannot. An empty file therefore stands in for `released` if that is missing. No VM starts from it (D10).
+ * QEMU reopens a raw copy by its path when it stops writing to it, and fails if it cannot. The copy has been
+ * renamed, so an empty file stands in for it.
  */
-static int end_job(const struct rescue *r, unsigned flags, const char *released)
+static int abort_job(const struct rescue *r, const char *copy)
 {
-    struct err ignored = ERR_INIT;
-    AUTO_CLOSE int stand_in = -1;
+    AUTO_CLOSE int stand_in = open(copy, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     struct stat st;
     int rc;
 
-    (void)volume_make_parent_dirs(released, &ignored);
-    stand_in = open(released, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    ownership_repair_file(released, ownership_get_user(r->qemu));
-    rc = virDomainBlockJobAbort(r->dom, r->lost->target, flags);
-    if (stand_in >= 0 && stat(released, &st) == 0 && st.st_size == 0) {
-        (void)unlink(released);
+    ownership_repair_file(copy, ownership_get_user(r->qemu));
+    rc = virDomainBlockJobAbort(r->dom, r->lost->target, 0);
+    if (stand_in >= 0 && stat(copy, &st) == 0 && st.st_size == 0) {
+        (void)unlink(copy);
     }
     return rc;
 }
@@ -68,7 +66,7 @@ int rescue_abort_earlier_copy(const struct rescue *r, const struct domain_disk *
     if (path == NULL || strncmp(path, r->stem, strlen(r->stem)) != 0) {
         return RC_OK;
     }
-    if (end_job(r, 0, path) < 0) {
+    if (abort_job(r, path) < 0) {
         return err_set(e, RC_FAILED, "cannot abort the earlier copy to '%s': %s", path, virt_why());
     }
     (void)snprintf(partial, sizeof partial, "%s" RESCUE_PARTIAL, path);
@@ -170,14 +168,14 @@ static int wait_until_complete(const struct rescue *r, struct err *e)
                              : err_set(e, RC_IO, "a read or write failed, or the block job was aborted");
 }
 
-static int switch_to_copy(struct rescue *r, const struct domain_disk *disk, struct err *e)
+static int switch_to_copy(struct rescue *r, struct err *e)
 {
     enum job_state state;
 
     if (rename_durably(r->partial, r->to, e) != RC_OK) {
         return e->rc;
     }
-    (void)end_job(r, VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT, disk->source);
+    (void)virDomainBlockJobAbort(r->dom, r->lost->target, VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT);
     (void)err_set(e, RC_FAILED, "cannot switch to '%s': %s", r->to, virt_why());
     state = query_job(r);
     r->may_have_switched = state != JOB_GONE && state != JOB_READY;
@@ -190,7 +188,7 @@ static void discard_copy(const struct rescue *r)
     enum job_state state = query_job(r);
 
     if (state == JOB_COPIES || state == JOB_READY) {
-        (void)end_job(r, 0, r->to);
+        (void)abort_job(r, r->to);
     }
     (void)unlink(r->to);
     (void)unlink(r->partial);
@@ -199,11 +197,12 @@ static void discard_copy(const struct rescue *r)
 int rescue_copy_and_switch(struct rescue *r, const struct domain *live, const struct domain_disk *disk,
                            struct err *e)
 {
-    if (start_job(r, rescue_find_encryption(live, disk), e) != RC_OK) {
+    if (pin_image(r->dom, r->lost->target, e) != RC_OK ||
+        start_job(r, rescue_find_encryption(live, disk), e) != RC_OK) {
         return e->rc;
     }
     if (rename_durably(r->to, r->partial, e) == RC_OK && wait_until_complete(r, e) == RC_OK &&
-        switch_to_copy(r, disk, e) == RC_OK) {
+        switch_to_copy(r, e) == RC_OK) {
         return RC_OK;
     }
     if (!r->may_have_switched) { /* D3 */
