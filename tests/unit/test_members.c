@@ -297,6 +297,42 @@ static void the_witness_is_read_as_well(void **state)
     assert_string_equal(tools, "look -R look ");
 }
 
+/* A12: the last node of two loses the witness's vote, and regains quorum only through this reload. */
+static void corosync_reloads_without_a_second_call(void **state)
+{
+    const struct member_node node = {1, "node1", "10.0.0.1"};
+    const struct run_result res = {
+        .output = "nodelist.node.0.nodeid (u32) = 1\nquorum.device.model (str) = clusterd\n"};
+
+    (void)state;
+    assert_false(port.members(port.ctx, &node, 1, false, true, true));
+    pass(1000);
+    assert_string_equal(tools, "look ");
+    tool_ends(tool_ctx, &res, true);
+    assert_string_equal(tools, "look -R ");
+    assert_true(port.members(port.ctx, &node, 1, false, true, true));
+}
+
+/* A12: corosync has read the new file, but a removed node has announced the witness's vote again. */
+static void a_removed_witness_that_still_counts_causes_a_reload(void **state)
+{
+    const struct member_node node = {1, "node1", "10.0.0.1"};
+    const struct run_result res = {.output = "nodelist.node.0.nodeid (u32) = 1\n"};
+
+    assert_true(g_file_set_contents(*state, "quorum {\n}\nnodelist {\n}\n", -1, NULL));
+    assert_true(writes(&node, 1, true, true, false));
+    assert_true(writes(&node, 1, false, true, false));
+    pass(3000);
+    tool_ends(tool_ctx, &res, true);
+    assert_string_equal(tools, "look ");
+    quorum =
+        (struct votequorum_info){.highest_expected = 2, .quorum = 2, .total_votes = 1, .qdevice_votes = 1};
+    port.expect(port.ctx, 1);
+    pass(1000);
+    tool_ends(tool_ctx, &res, true);
+    assert_string_equal(tools, "look look -R ");
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -309,6 +345,8 @@ int main(void)
         T(a_hung_disk_blocks_nobody),
         T(new_members_are_tried_anew),
         T(the_witness_is_read_as_well),
+        T(corosync_reloads_without_a_second_call),
+        T(a_removed_witness_that_still_counts_causes_a_reload),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,7 +35,9 @@ struct members {
     char name[NODES_MAX + 1][NAME_SIZE], address[NODES_MAX + 1][ADDRESS_SIZE];
     node_set wanted;
     bool witness;            /* corosync is to count one */
+    bool had_witness;        /* at any time since this daemon started */
     struct slow_call *write; /* of the file, with a struct file_update; NULL: none */
+    bool write_failed;
     unsigned tries;
     bool removed;
     bool all;          /* every node has written the members into its file */
@@ -229,6 +231,7 @@ static bool write_list(struct members *m)
         log_notice("updated '%s' with the current cluster members%s", m->path,
                    u->witness ? " and the witness as quorum device" : "");
     }
+    m->write_failed = u->err.rc != 0;
     is_outdated = !is_still_wanted(m, u);
     is_written = u->err.rc == 0 && !is_outdated;
     slow_call_free(g_steal_pointer(&m->write));
@@ -238,6 +241,14 @@ static bool write_list(struct members *m)
     return is_written;
 }
 
+/* Leaves a successful result for the next call of on_members(), which would otherwise write again. */
+static bool is_write_unfinished(const struct members *m)
+{
+    const struct file_update *u = m->write ? slow_call_wait(m->write, 0) : nullptr;
+
+    return m->write ? !u || u->err.rc != 0 || !is_still_wanted(m, u) : m->write_failed;
+}
+
 static gboolean on_timer(gpointer ctx)
 {
     struct members *m = ctx;
@@ -245,7 +256,7 @@ static gboolean on_timer(gpointer ctx)
     m->timer = 0;
     if (m->tool) {
         schedule(m, FOLLOW_MS);
-    } else if (m->removed && !write_list(m)) {
+    } else if ((m->removed || is_write_unfinished(m)) && !write_list(m)) {
         schedule(m, m->write ? WRITE_MS : AGAIN_MS);
     } else if (m->removed) {
         tool_start(m, CFGTOOL, "-H", on_stopped);
@@ -268,6 +279,7 @@ static bool on_members(void *ctx, const struct member_node *node, unsigned nodes
         (void)snprintf(m->name[node[i].id], NAME_SIZE, "%s", node[i].name);
         (void)snprintf(m->address[node[i].id], ADDRESS_SIZE, "%s", node[i].address);
     }
+    m->had_witness = m->had_witness || m->witness;
     m->witness = witness;
     m->tries = 0;
     m->removed = false;
@@ -277,13 +289,11 @@ static bool on_members(void *ctx, const struct member_node *node, unsigned nodes
     m->all = all;
     m->lead = lead;
     unschedule(m);
-    if (!write_list(m)) {
-        return false;
-    }
+    /* Also during a write: the shell calls again only with quorum, which may need this reload (A12). */
     if (all) {
         schedule(m, lead ? LEAD_MS : follow_ms(m));
     }
-    return true;
+    return write_list(m);
 }
 
 /* A file that does not name its own host keeps corosync from starting. */
@@ -298,11 +308,24 @@ static void on_leave(void *ctx)
     schedule(m, 0);
 }
 
+/* In a reload, a removed node announces the witness's vote from its outdated file. corosync then expects that
+ * vote until the next reload, so the last node of two would never regain quorum (A12). */
+static void reload_if_witness_still_counts(struct members *m, const struct votequorum_info *now)
+{
+    if (now->qdevice_votes == 0 || m->witness || !m->had_witness) {
+        return;
+    }
+    m->unread = true;
+    if (!m->timer && !m->tool) {
+        schedule(m, LEAD_MS);
+    }
+}
+
 /* Where it asks for no more than a majority of the votes, it has another reason to say no, such as
  * wait_for_all. */
 static void on_expect(void *ctx, unsigned votes)
 {
-    const struct members *m = ctx;
+    struct members *m = ctx;
     votequorum_callbacks_t none = {0};
     struct votequorum_info now;
     votequorum_handle_t h;
@@ -313,6 +336,7 @@ static void on_expect(void *ctx, unsigned votes)
         votes = code == CS_OK ? members_expected(votes, now.total_votes, now.quorum) : votes;
         if (code == CS_OK && votes != 0) {
             code = votequorum_setexpected(h, votes);
+            reload_if_witness_still_counts(m, &now);
         }
         (void)votequorum_finalize(h);
     }
