@@ -11,15 +11,42 @@
 #include <unistd.h>
 
 #define MEMBER_MS 60000 /* time for all nodes to add the new node to corosync.conf */
+#define UNLIST_MS 20000 /* time for this node to drop a removed node from corosync.conf */
 #define POLL_MS   200
 
-static int plan_join(struct cli *c, struct validation *v, struct setup_plan *plan)
+/* corosync.conf lists a node for a moment after `node remove`, with its old ID and addresses. */
+static bool is_listed_but_removed(struct cli *c, const struct setup_node *node)
 {
-    struct errs all = {.n = 0};
-    int rc = setup_plan_host_join(cli_value(c, "address"), &v->in, plan, &all);
+    AUTO_JSON struct json_object *shown = nullptr;
 
-    return rc != 0 ? cli_fail_errs(c, &all, "cannot add host '%.100s'", c->arg[0])
-                   : setup_validate_hosts(c, v);
+    return node->id != 0 && client_call(c, "node show", client_args("node", node->name, nullptr), &shown,
+                                        nullptr) == RC_NOT_FOUND;
+}
+
+/* The caller must call validate_fini(), also after a failure. */
+static int inspect_and_plan_join(struct cli *c, char *const host[2], struct validation *v,
+                                 struct setup_plan *plan)
+{
+    const int64_t until = monotonic_ms() + UNLIST_MS;
+
+    for (;;) {
+        struct errs all = {.n = 0};
+
+        validate_inspect_hosts_for_join(c, v, host);
+        if (setup_plan_host_join(cli_value(c, "address"), &v->in, plan, &all) != 0) {
+            return cli_fail_errs(c, &all, "cannot add host '%.100s'", host[1]);
+        }
+        if (!is_listed_but_removed(c, &plan->node[plan->nodes - 1])) {
+            return setup_validate_hosts(c, v);
+        }
+        if (monotonic_ms() >= until) {
+            return cli_refuse(
+                c, RC_BUSY, "stop corosync on that host, and bring all nodes online; then try again",
+                "cannot add host '%.100s': corosync.conf still lists it as a removed node", host[1]);
+        }
+        validate_fini(v);
+        client_pause(c, 5 * POLL_MS);
+    }
 }
 
 static bool node_is_cluster_member(struct cli *c, const char *name)
@@ -108,8 +135,7 @@ int setup_join_host_to_cluster(struct cli *c)
                           "run the command on an existing cluster node, and specify the new host",
                           "cannot add %s: it is the host on which you are running this command", host[1]);
     }
-    validate_inspect_hosts_for_join(c, &v, host);
-    rc = plan_join(c, &v, &plan);
+    rc = inspect_and_plan_join(c, host, &v, &plan);
     rc = rc != 0 ? rc : configure_new_host(c, &plan, &v.in);
     validate_fini(&v);
     return rc;
