@@ -504,8 +504,8 @@ static int migrate_to(struct action *a)
 const struct action_row action_migrate_to = {
     .name = "migrate_to",
     .timeout_s = 600,
-    .needs = NEEDS_UUID | NEEDS_NO_PENDING_STOP | NEEDS_AWAKE_GUEST | NEEDS_LOCK | NEEDS_RUNNING |
-             NEEDS_LIVE_NAME | NEEDS_NO_CAPTURE,
+    .needs = NEEDS_IMAGE_WATCH | NEEDS_UUID | NEEDS_NO_PENDING_STOP | NEEDS_AWAKE_GUEST | NEEDS_LOCK |
+             NEEDS_RUNNING | NEEDS_LIVE_NAME | NEEDS_NO_CAPTURE,
     .passes_files_on = true,
     .prepare = prepare_migrate_to,
     .unmet = unmet_migrate_to,

@@ -457,8 +457,8 @@ const struct action_row action_save = {
     .description =
         "writes the VM's memory to state_file and stops the VM. After a failure the VM keeps running. "
         "Refused if the file would fill the volume, because that would pause all VMs on it.",
-    .needs = NEEDS_IMAGE_GUARD | NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_NO_PENDING_STOP | NEEDS_AWAKE_GUEST |
-             NEEDS_LOCK | NEEDS_DOMAIN | NEEDS_LIVE_NAME | NEEDS_NO_CAPTURE,
+    .needs = NEEDS_IMAGE_GUARD | NEEDS_IMAGE_WATCH | NEEDS_UUID | NEEDS_LAUNCHER | NEEDS_NO_PENDING_STOP |
+             NEEDS_AWAKE_GUEST | NEEDS_LOCK | NEEDS_DOMAIN | NEEDS_LIVE_NAME | NEEDS_NO_CAPTURE,
     .params = {"state_file", "tag"},
     .prepare = prepare_save,
     .unmet = handle_unmet_save_precondition,

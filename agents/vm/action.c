@@ -403,7 +403,8 @@ static int prepare_and_run_action(struct action *a)
         fail_if_pending_shutdown_completes() != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
-    rc = run_action_with_timeout(a);
+    rc = action_has_requirement(a, NEEDS_IMAGE_WATCH) ? images_watch_during(run_action_with_timeout, a)
+                                                      : run_action_with_timeout(a);
     if (a->row.finish != NULL) {
         a->row.finish(a, rc);
     }

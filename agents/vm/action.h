@@ -8,7 +8,7 @@
  *
  *   in the agent   1. NEEDS_IMAGE_GUARD to NEEDS_DEFINITION, `params`, NEEDS_SAFE_DEFINITION, the paths
  *                  2. prepare()
- *                  3. NEEDS_LAUNCHER, NEEDS_NO_PENDING_STOP and NEEDS_LOCK
+ *                  3. NEEDS_LAUNCHER, NEEDS_NO_PENDING_STOP, NEEDS_IMAGE_WATCH and NEEDS_LOCK
  *   in a child     4. the libvirt connection, the domain and its XML, and the remote host; or unmet()
  *                  5. run(); then everything from step 4 is released
  *   in the agent   6. finish()
@@ -71,6 +71,8 @@ enum action_needs {
     NEEDS_AWAKE_GUEST = 1 << 14,
     /* No backup, clone or replication reads the disks of the running VM during run() (base/captures.h). */
     NEEDS_NO_CAPTURE = 1 << 15,
+    /* Cancel the action if an image is deleted or replaced while it runs (D11). */
+    NEEDS_IMAGE_WATCH = 1 << 16,
 };
 
 /* The precondition that failed, so that run() cannot be called. */

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +25,7 @@
 #define LIST_MAX    (16u << 20)
 #define SKEW_NS     UINT64_C(5000000000) /* tolerance for file times, which each host sets by its own clock */
 #define GUARD_MS    5000                 /* the longest that hung storage delays a stop */
+#define WATCH_MS    250
 #define REASON_SIZE 340
 
 /* The state of one check of a VM's images. `given` is the cluster's record of them; `files` and `overlays`
@@ -758,6 +760,14 @@ static int record_running_vm_images_in_child(void)
     return free_scan_and_return_ocf_code(&c, RC_OK);
 }
 
+static void pass_on_output(const struct buf *b)
+{
+    if (b->len > 0) {
+        (void)fwrite(b->data, 1, b->len, stdout);
+        (void)fflush(stdout);
+    }
+}
+
 /* Runs fn in a child and passes on its output. Returns -1 if the storage hangs, which must not prevent a
  * stop or a comparison. */
 static int run_in_child_with_timeout(int (*fn)(void))
@@ -766,11 +776,16 @@ static int run_in_child_with_timeout(int (*fn)(void))
     long ms = ocf_left_ms() / 8;
     int rc = bounded_ask(fn, ms < GUARD_MS ? ms : GUARD_MS, &b);
 
-    if (rc >= 0 && b.len > 0) {
-        (void)fwrite(b.data, 1, b.len, stdout);
-        (void)fflush(stdout);
+    if (rc >= 0) {
+        pass_on_output(&b);
     }
     return rc;
+}
+
+static int fail_with_lost_image(void)
+{
+    return ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
+                                     "only in the running VM (D11)");
 }
 
 /* The cluster also checks for deleted images before it orders a stop, but might not know of a very recent
@@ -779,9 +794,33 @@ int images_refuse_stop_if_image_deleted(void)
 {
     return image_check_mode_is("guard") &&
                    run_in_child_with_timeout(detect_lost_images_in_child) == OCF_ERR_GENERIC
-               ? ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
-                                           "only in the running VM (D11)")
+               ? fail_with_lost_image()
                : OCF_SUCCESS;
+}
+
+static int watch_images_in_child(void)
+{
+    const pid_t agent = getppid();
+
+    do {
+        ocf_sleep_ms(WATCH_MS);
+    } while (detect_lost_images_in_child() != OCF_ERR_GENERIC);
+    (void)kill(agent, SIGTERM);
+    return OCF_ERR_GENERIC;
+}
+
+int images_watch_during(int (*run)(struct action *a), struct action *a)
+{
+    CLEANUP(buf_fini) struct buf record = BUF_INIT;
+    struct bounded_child watcher;
+    const bool is_watched = image_check_mode_is("guard") && bounded_begin(&watcher, watch_images_in_child, 0);
+    const int rc = run(a);
+
+    if (!is_watched || bounded_end(&watcher, &record) != OCF_ERR_GENERIC || rc == OCF_SUCCESS) {
+        return rc;
+    }
+    pass_on_output(&record);
+    return fail_with_lost_image();
 }
 
 void images_record_running_vm(void)

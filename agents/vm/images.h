@@ -18,6 +18,10 @@ int images_check_before_hotplug(const struct domain *added);
 /* Before a stop or save, fails if an image was deleted or replaced, so that only the running QEMU still
  * has its data (D11). Returns an OCF code. */
 int images_refuse_stop_if_image_deleted(void);
+/* Calls `run`, and cancels the action if that happens meanwhile. QEMU opens the images by their paths again
+ * when a save or migration ends. Returns the code of `run`. */
+struct action;
+int images_watch_during(int (*run)(struct action *a), struct action *a);
 /* With image_check=running, prints a new record of the VM's images, unless its storage is slow to answer. */
 void images_record_running_vm(void);
 /* After a stop, prints a new record of the VM's images for the cluster, with their final modification

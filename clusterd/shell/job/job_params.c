@@ -581,8 +581,8 @@ static bool update_adds_disk(const struct vm *vm, const struct job *job)
     return false;
 }
 
-/* Lists the images that the agent checks before a start, a stop or a change to a stopped VM's disks (D10,
- * D11). Returns false if no check applies. */
+/* Lists the images that the agent checks before a start, a stop, a migration or a change to a stopped VM's
+ * disks (D10, D11). Returns false if no check applies. */
 static bool list_images_to_check(const struct jobs *js, struct run *r, const struct vm *vm, struct buf *b,
                                  struct params *param)
 {
@@ -595,8 +595,8 @@ static bool list_images_to_check(const struct jobs *js, struct run *r, const str
     bool confirmed =
         o != NULL && (o->kind == OP_START || o->kind == OP_DISK_CHANGE) && (o->phase & START_CONFIRMED) != 0;
     bool asked = o != NULL && !o->recovery && o->parent == 0;
-    bool stops = (r->job.kind == JOB_STOP || r->job.kind == JOB_SAVE) && vm->claims > 0 &&
-                 vm->claim[0].node == self && !vm->claim[0].half &&
+    bool stops = (r->job.kind == JOB_STOP || r->job.kind == JOB_SAVE || r->job.kind == JOB_MIGRATE) &&
+                 vm->claims > 0 && vm->claim[0].node == self && !vm->claim[0].half &&
                  (vm_nodes_with_volumes_online(st, vm) & NODE_BIT(self)) != 0;
 
     if (!starts && !stops) {
