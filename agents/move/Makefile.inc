@@ -15,6 +15,7 @@ libagents_a_SOURCES += \
 	agents/move/transport.c agents/move/transport.h
 
 agents_VirtualMachine_SOURCES += \
+	agents/move/block_node.c agents/move/block_node.h \
 	agents/move/copy.c \
 	agents/move/make_disks.c \
 	agents/move/canary.c \

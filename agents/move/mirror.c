@@ -35,6 +35,7 @@
 static struct mirrors m;
 static struct err why; /* the error that the action reports */
 static bool switching; /* set as soon as it is possible that a disk has switched to its new file */
+static bool may_have_pins;
 
 /* ---- waiting for other jobs ---- */
 
@@ -107,7 +108,7 @@ static int start_block_copy(const struct mirror *v)
     const char *xml = v->xml != NULL ? v->xml : made;
     int n = 0, max = 0, rc = 0;
 
-    if (xml == NULL || pin_image(m.dom, v->disk, &why) != RC_OK) {
+    if (xml == NULL) {
         return why.rc;
     }
     if (ocf_int("limit") > 0) {
@@ -385,11 +386,28 @@ static int abort_move_and_report_failure(bool paused_by_us)
                     ended ? "" : "; a block copy or its overlay remains");
 }
 
+static int pin_source_images(void)
+{
+    for (size_t i = 0; i < m.n; i++) {
+        const struct domain_disk *disk = domain_disk(&m.live, m.v[i].disk);
+
+        if (m.v[i].switched || disk == nullptr || !image_needs_pin(disk)) {
+            continue;
+        }
+        may_have_pins = true;
+        if (pin_image(m.dom, disk, &why) != RC_OK) {
+            return why.rc;
+        }
+    }
+    return RC_OK;
+}
+
 /* Copies the disks while the VM runs, until little data is left. */
 static int copy_disks_while_vm_runs(void)
 {
-    int rc = backing_copy_all_files(&m, &why);
+    int rc = pin_source_images();
 
+    rc = rc == RC_OK ? backing_copy_all_files(&m, &why) : rc;
     rc = rc == RC_OK ? exact_run_initial_image_copy(&m, &why) : rc;
     /* libvirtd might have restarted during that copy. */
     rc = rc == RC_OK && m.pace.total > 0 ? mirrors_refresh_job_states(&m, &why) : rc;
@@ -474,6 +492,7 @@ static int clean_up_interrupted_move(void)
 {
     int rc = RC_OK;
 
+    may_have_pins = true;
     if (!abort_block_copies()) {
         rc = why.msg[0] ? RC_FAILED
                         : err_set(&why, RC_FAILED,
@@ -532,7 +551,9 @@ static int call_with_connection_of_action(struct action *a, int (*fn)(void))
     m.conn = a->conn;
     m.dom = a->dom;
     rc = fn();
-    unpin_images(m.dom);
+    if (may_have_pins) {
+        unpin_images(m.dom);
+    }
     a->conn = m.conn;
     a->dom = m.dom;
     mirrors_fini(&m);
@@ -544,13 +565,18 @@ static int run_live_disk_move_action(struct action *a)
     return call_with_connection_of_action(a, check_and_move_disks);
 }
 
+static int load_and_move_disks(void)
+{
+    return vm_parse_live(m.dom, &m.live, &why) == RC_OK ? move_disks() : report_move_refused_before_start();
+}
+
 int mirror_disks_to_prepared_targets(struct action *a, const struct mirror *copies, size_t n)
 {
     for (m.n = 0; m.n < n; m.n++) {
         m.v[m.n] = copies[m.n];
         m.v[m.n].device = true; /* not necessarily a file that this host can open */
     }
-    return call_with_connection_of_action(a, move_disks);
+    return call_with_connection_of_action(a, load_and_move_disks);
 }
 
 static int run_disk_move_cleanup_action(struct action *a)

@@ -23,6 +23,7 @@
 #include "disk/image.h"
 #include "disk/qcow2_walk.h"
 #include "vm/vm.h"
+#include "move/block_node.h"
 #include "move/reuse.h"
 
 #define SERVER_MS 10000
@@ -38,8 +39,8 @@
 #define X(text)  ((const xmlChar *)(text))
 
 struct exact {
-    char node[64]; /* QEMU's block node name of the image */
-    uint64_t size; /* the disk's virtual size */
+    char node[BLOCK_NODE_NAME_SIZE]; /* QEMU's block node name of the image */
+    uint64_t size;                   /* the disk's virtual size */
     struct copy_pace *pace;
     struct copy_pair files;
     struct qcow2_walk walk;
@@ -74,18 +75,17 @@ static void free_exact_copy(struct mirror *v)
 /* Adds a dirty bitmap to the image's block node. Since libvirt 10, a raw image has only a storage node. */
 static int start_tracking_guest_writes(const struct mirrors *m, struct mirror *v, struct err *e)
 {
-    AUTO_XML_TEXT xmlChar *index = xmlGetNoNsProp(domain_disk(&m->live, v->disk)->source_node, X("index"));
-    const char *number = index != NULL ? (const char *)index : "";
+    const unsigned long index = block_node_index_of_disk(domain_disk(&m->live, v->disk));
     struct exact *x = v->exact;
 
-    (void)snprintf(x->node, sizeof x->node, "libvirt-%.20s-format", number);
+    block_node_name(x->node, index, "format");
     if (is_qcow2(v)) {
         return bitmap_start_tracking_writes(m, x->node, e);
     }
     if (bitmap_start_tracking_writes(m, x->node, &(struct err)ERR_INIT) == RC_OK) {
         return RC_OK;
     }
-    (void)snprintf(x->node, sizeof x->node, "libvirt-%.20s-storage", number);
+    block_node_name(x->node, index, "storage");
     return bitmap_start_tracking_writes(m, x->node, e);
 }
 

@@ -7,7 +7,6 @@
  * so QEMU is switched back.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/clock.h"
@@ -20,27 +19,16 @@
 #include "vm/definition.h"
 #include "vm/ownership.h"
 #include "vm/vm.h"
+#include "move/block_node.h"
 #include "move/mirror.h"
 
-#define POLL_MS     10
-#define SWITCH_MS   15000
-#define NODE_PREFIX "libvirt-"
-#define NODE_SIZE   64
+#define POLL_MS   10
+#define SWITCH_MS 15000
+#define NODE_SIZE 64
 
 #define X(text) ((const xmlChar *)(text))
 
-/* ---- QEMU's block nodes: libvirt names those of an image libvirt-INDEX-format and libvirt-INDEX-storage
- * ---- */
-
-/* Returns the index in a block node's name, or 0 if it has none. */
-static unsigned long node_index(struct json_object *node)
-{
-    const char *name = qmp_get_member_text(node, "node-name");
-
-    return strncmp(name, NODE_PREFIX, strlen(NODE_PREFIX)) == 0
-               ? strtoul(name + strlen(NODE_PREFIX), NULL, 10)
-               : 0;
-}
+/* ---- QEMU's block nodes ---- */
 
 /* Returns the uppermost block node of the image with that index, or NULL. */
 static struct json_object *find_image_node(struct json_object *nodes, unsigned long index)
@@ -50,7 +38,7 @@ static struct json_object *find_image_node(struct json_object *nodes, unsigned l
     for (size_t i = 0; i < json_object_array_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
 
-        if (node_index(node) == index &&
+        if (block_node_index(node) == index &&
             (found == NULL || strstr(qmp_get_member_text(node, "node-name"), "-format") != NULL)) {
             found = node;
         }
@@ -79,30 +67,23 @@ static unsigned long index_used_by_qemu(struct json_object *devices, const struc
         if (!is_device(qmp_get_member_text(node, "qdev"), (const char *)alias)) {
             continue;
         }
-        while (node != NULL && node_index(node) == 0) { /* skips filters, such as copy-on-read */
+        while (node != NULL && block_node_index(node) == 0) { /* skips filters, such as copy-on-read */
             node = qmp_get_member(node, "parent");
         }
-        return node != NULL ? node_index(node) : 0;
+        return node != NULL ? block_node_index(node) : 0;
     }
     return 0;
-}
-
-static unsigned long index_named_by_libvirt(const struct domain_disk *disk)
-{
-    AUTO_XML_TEXT xmlChar *index = xmlGetNoNsProp(xml_child(disk->node, "source", false), X("index"));
-
-    return index != NULL ? strtoul((const char *)index, NULL, 10) : 0;
 }
 
 /* Closes the image with that index, unless QEMU uses it. */
 static void close_image(const struct qmp *q, unsigned long index)
 {
     static const char *const layers[] = {"format", "slice-sto", "storage"};
-    char name[NODE_SIZE];
+    char name[BLOCK_NODE_NAME_SIZE];
 
     for (size_t i = 0; i < sizeof layers / sizeof *layers; i++) {
-        (void)snprintf(name, sizeof name, NODE_PREFIX "%lu-%s", index, layers[i]);
-        (void)qmp_call(q, "blockdev-del", qmp_build_object("node-name:s", name), NULL, NULL);
+        block_node_name(name, index, layers[i]);
+        block_node_delete_if_unused(q, name);
     }
 }
 
@@ -171,7 +152,7 @@ static int query_index_used_by_qemu(const struct qmp *q, const struct domain_dis
 static int undo_unrecorded_pivot(const struct mirrors *m, const struct qmp *q, const struct mirror *v,
                                  const struct domain_disk *disk, struct json_object *nodes, struct err *e)
 {
-    unsigned long named = index_named_by_libvirt(disk), used, used_now;
+    unsigned long named = block_node_index_of_disk(disk), used, used_now;
     int rc = query_index_used_by_qemu(q, disk, &used, e);
     struct json_object *from = find_image_node(nodes, used), *to = find_image_node(nodes, named);
 
@@ -199,8 +180,8 @@ static void close_unused_target(const struct qmp *q, const struct mirror *v, str
     for (size_t i = 0; i < json_object_array_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
 
-        if (node_index(node) != 0 && strcmp(qmp_get_member_text(node, "file"), v->to) == 0) {
-            close_image(q, node_index(node));
+        if (block_node_index(node) != 0 && strcmp(qmp_get_member_text(node, "file"), v->to) == 0) {
+            close_image(q, block_node_index(node));
         }
     }
 }

@@ -197,8 +197,7 @@ static void discard_copy(const struct rescue *r)
 int rescue_copy_and_switch(struct rescue *r, const struct domain *live, const struct domain_disk *disk,
                            struct err *e)
 {
-    if (pin_image(r->dom, r->lost->target, e) != RC_OK ||
-        start_job(r, rescue_find_encryption(live, disk), e) != RC_OK) {
+    if (pin_image(r->dom, disk, e) != RC_OK || start_job(r, rescue_find_encryption(live, disk), e) != RC_OK) {
         return e->rc;
     }
     if (rename_durably(r->to, r->partial, e) == RC_OK && wait_until_complete(r, e) == RC_OK &&
