@@ -333,6 +333,34 @@ static void a_removed_witness_that_still_counts_causes_a_reload(void **state)
     assert_string_equal(tools, "look look -R ");
 }
 
+/* Without quorum, a daemon that has just started learns only how many votes to expect. */
+static void look_after_a_restart(const char *settings)
+{
+    const struct run_result res = {.output = settings};
+
+    quorum =
+        (struct votequorum_info){.highest_expected = 2, .quorum = 2, .total_votes = 1, .qdevice_votes = 1};
+    port.expect(port.ctx, 1);
+    pass(1000);
+    assert_string_equal(tools, "look ");
+    tool_ends(tool_ctx, &res, true);
+}
+
+static void a_removed_witness_is_also_noticed_after_a_restart(void **state)
+{
+    (void)state;
+    look_after_a_restart("nodelist.node.0.nodeid (u32) = 1\n");
+    assert_string_equal(tools, "look -R ");
+}
+
+static void the_vote_of_qnetd_causes_no_reload(void **state)
+{
+    (void)state;
+    look_after_a_restart("nodelist.node.0.nodeid (u32) = 1\nquorum.device.model (str) = net\n");
+    pass(15000);
+    assert_string_equal(tools, "look ");
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -347,6 +375,8 @@ int main(void)
         T(the_witness_is_read_as_well),
         T(corosync_reloads_without_a_second_call),
         T(a_removed_witness_that_still_counts_causes_a_reload),
+        T(a_removed_witness_is_also_noticed_after_a_restart),
+        T(the_vote_of_qnetd_causes_no_reload),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,7 +35,7 @@ struct members {
     char name[NODES_MAX + 1][NAME_SIZE], address[NODES_MAX + 1][ADDRESS_SIZE];
     node_set wanted;
     bool witness;            /* corosync is to count one */
-    bool had_witness;        /* at any time since this daemon started */
+    unsigned device_votes;   /* that corosync expects although there is no witness; on_looked() checks why */
     struct slow_call *write; /* of the file, with a struct file_update; NULL: none */
     bool write_failed;
     unsigned tries;
@@ -131,14 +131,29 @@ static bool has_witness(const char *text)
     return text != NULL && strstr(text, "quorum.device.model (str) = " QUORUM_DEVICE "\n") != NULL;
 }
 
+/* In a reload, a removed node announces the witness's vote from its outdated file. corosync then expects that
+ * vote until the next reload, so the last node of two would never regain quorum (A12). */
+static bool counts_removed_device(const struct members *m, const char *text)
+{
+    return m->device_votes != 0 && (text == nullptr || strstr(text, "quorum.device.model ") == nullptr);
+}
+
+/* A daemon that starts without quorum does not know the members yet. */
+static bool matches_cluster(const struct members *m, node_set now, const char *text)
+{
+    return now != 0 && (m->wanted == 0 || now == m->wanted) && has_witness(text) == m->witness &&
+           !counts_removed_device(m, text);
+}
+
 static void on_looked(void *ctx, const struct run_result *res, bool gone)
 {
     struct members *m = ctx;
     node_set now = res->code == 0 ? listed(res->output) : 0;
-    bool same = now == m->wanted && has_witness(res->output) == m->witness;
+    bool same = matches_cluster(m, now, res->output);
 
     (void)gone;
     tool_ended(m);
+    m->device_votes = 0;
     if (same && !m->unread) {
         return;
     }
@@ -279,7 +294,6 @@ static bool on_members(void *ctx, const struct member_node *node, unsigned nodes
         (void)snprintf(m->name[node[i].id], NAME_SIZE, "%s", node[i].name);
         (void)snprintf(m->address[node[i].id], ADDRESS_SIZE, "%s", node[i].address);
     }
-    m->had_witness = m->had_witness || m->witness;
     m->witness = witness;
     m->tries = 0;
     m->removed = false;
@@ -308,15 +322,10 @@ static void on_leave(void *ctx)
     schedule(m, 0);
 }
 
-/* In a reload, a removed node announces the witness's vote from its outdated file. corosync then expects that
- * vote until the next reload, so the last node of two would never regain quorum (A12). */
-static void reload_if_witness_still_counts(struct members *m, const struct votequorum_info *now)
+static void check_device_votes(struct members *m, const struct votequorum_info *now)
 {
-    if (now->qdevice_votes == 0 || m->witness || !m->had_witness) {
-        return;
-    }
-    m->unread = true;
-    if (!m->timer && !m->tool) {
+    m->device_votes = m->witness ? 0 : now->qdevice_votes;
+    if (m->device_votes != 0 && !m->timer && !m->tool) {
         schedule(m, LEAD_MS);
     }
 }
@@ -336,7 +345,7 @@ static void on_expect(void *ctx, unsigned votes)
         votes = code == CS_OK ? members_expected(votes, now.total_votes, now.quorum) : votes;
         if (code == CS_OK && votes != 0) {
             code = votequorum_setexpected(h, votes);
-            reload_if_witness_still_counts(m, &now);
+            check_device_votes(m, &now);
         }
         (void)votequorum_finalize(h);
     }
