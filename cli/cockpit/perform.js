@@ -142,9 +142,11 @@ async function showCommand(box, action, subject) {
     });
 
     function describe() {
-        line.textContent = runsOf(command, form.read()).map((values) => commandLine(command, values)).join("\n");
-        previewButton.hidden = !hasDryRun(command, form.read()) || (form.isEmpty && !action.slow);
-        pane.classList.toggle("fills-in-later", hasDryRun(command, form.read()) || Boolean(action.places));
+        const entered = form.read(), canPreview = hasDryRun(command, entered);
+
+        line.textContent = runsOf(command, entered).map((values) => commandLine(command, values)).join("\n");
+        previewButton.hidden = !canPreview || (form.isEmpty && !action.slow);
+        pane.classList.toggle("fills-in-later", canPreview || Boolean(action.places));
         submit.disabled = previewButton.disabled = form.isUnchanged();
     }
 

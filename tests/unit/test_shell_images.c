@@ -19,11 +19,6 @@
 #define STOPPED "disk,vda,12,200,/var/lib/clusterd/volumes/v/web.img;"
 #define LOST    "lost,vda,12,100,/var/lib/clusterd/volumes/v/web.img;"
 
-static struct vm *web(const struct kit *k)
-{
-    return state_vm(k->sh->replica.st, "web");
-}
-
 static const char *param(struct kit *k, const char *action, const char *key)
 {
     const struct kit_run *r = kit_find(k, action);
@@ -36,7 +31,7 @@ static void stop(struct kit *k)
 {
     kit_add_vm(k);
     kit_end(k, kit_find(k, "start"), 0, "record: " DISK "\nrecorded: running\nstate: running\n");
-    assert_string_equal(web(k)->images.record, DISK);
+    assert_string_equal(kit_web(k)->images.record, DISK);
     assert_int_equal(kit_command(k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
     assert_string_equal(param(k, "stop", "image_check"), "guard");
 }
@@ -45,7 +40,7 @@ static void stopped(struct kit *k)
 {
     stop(k);
     kit_end(k, kit_find(k, "stop"), 0, "state: absent\nrecord: " STOPPED "\nrecorded: stopped\n");
-    assert_string_equal(web(k)->images.record, STOPPED);
+    assert_string_equal(kit_web(k)->images.record, STOPPED);
 }
 
 static void a_manual_override_of_the_disk_image_check_applies_to_only_one_vm_start(void **state)
@@ -77,14 +72,14 @@ static void a_failed_vm_start_marks_the_images_as_used_only_if_qemu_was_launched
     assert_int_equal(kit_command(&k, EV_CMD_VM_START, "web", NULL, NULL), 0);
     assert_string_equal(param(&k, "start", "images_sealed"), "1");
     kit_end(&k, kit_find(&k, "start"), 1, "begun: no\n");
-    assert_int_equal(web(&k)->images.launches, 0);
+    assert_int_equal(kit_web(&k)->images.launches, 0);
     kit_close(&k);
 
     stopped(&k);
     assert_int_equal(kit_command(&k, EV_CMD_VM_START, "web", NULL, NULL), 0);
     kit_end(&k, kit_find(&k, "start"), 1, "record: " DISK "\nrecorded: running\n");
-    assert_int_equal(web(&k)->images.launches, 1);
-    assert_string_equal(web(&k)->images.record, STOPPED);
+    assert_int_equal(kit_web(&k)->images.launches, 1);
+    assert_string_equal(kit_web(&k)->images.record, STOPPED);
     kit_close(&k);
 }
 
@@ -188,9 +183,9 @@ static void stopping_a_vm_is_aborted_if_its_open_disk_image_has_been_deleted(voi
     stop(&k);
     kit_end(&k, kit_find(&k, "stop"), 1, "record: " LOST "\nrecorded: running\n");
     kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
-    assert_true(vm_holds_last_copy_of_image(k.sh->replica.st, web(&k), NULL));
+    assert_true(vm_holds_last_copy_of_image(k.sh->replica.st, kit_web(&k), NULL));
     assert_null(kit_find(&k, "stop"));
-    assert_int_equal(web(&k)->wanted, WANT_RUNNING);
+    assert_int_equal(kit_web(&k)->wanted, WANT_RUNNING);
     kit_close(&k);
 }
 
@@ -219,12 +214,12 @@ static void resetting_the_recorded_image_metadata_of_a_volume_skips_running_vms(
     (void)state;
     stopped(&k);
     images_clear_records_on_volume(k.sh->replica.st, state_volume(k.sh->replica.st, "v"));
-    assert_string_equal(web(&k)->images.record, "");
+    assert_string_equal(kit_web(&k)->images.record, "");
     kit_close(&k);
 
     stop(&k); /* it still runs, and its record shows whether its image is lost */
     images_clear_records_on_volume(k.sh->replica.st, state_volume(k.sh->replica.st, "v"));
-    assert_string_equal(web(&k)->images.record, DISK);
+    assert_string_equal(kit_web(&k)->images.record, DISK);
     kit_close(&k);
 }
 
@@ -258,7 +253,7 @@ static void the_run_that_compares_a_vm_also_records_its_images(void **state)
     assert_string_equal(param(&k, "disks", "image_check"), "running");
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\nrecord: " STOPPED "\nrecorded: running\n");
     kit_pass(&k, 1000);
-    assert_string_equal(web(&k)->images.record, STOPPED);
+    assert_string_equal(kit_web(&k)->images.record, STOPPED);
     assert_int_equal(count_image_runs(&k), 0);
 
     look(&k, REV("2"));
@@ -278,7 +273,7 @@ static void a_migrating_vm_is_looked_at_only_if_its_definition_changes(void **st
     kit_add_vm(&k);
     look(&k, NOTHING);
     s = k.sh->replica.st;
-    state_job(s, web(&k)->job)->kind = JOB_MIGRATE;
+    state_job(s, kit_web(&k)->job)->kind = JOB_MIGRATE;
     shell_look_at_vm(k.sh, &(struct vm_change){.name = "web"});
     assert_false(k.sh->inventory.again);
     shell_look_at_vm(k.sh, &(struct vm_change){.name = "web", .definition = true});

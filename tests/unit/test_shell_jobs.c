@@ -1146,7 +1146,7 @@ static void an_agent_without_a_job_is_minded(void **state)
     vm = state_vm(k.sh->replica.st, "web");
     state_remove_job(k.sh->replica.st, state_job(k.sh->replica.st, vm->job));
     vm->job = 0;
-    vm->wait = true; /* it is not asked at once */
+    vm->wait = true; /* delays the next job */
     since = vm->claim[0].index;
     shell_look(k.sh);
     kit_pass(&k, 1200);
@@ -1154,7 +1154,7 @@ static void an_agent_without_a_job_is_minded(void **state)
     kit_pass(&k, 1200); /* a VM is reported absent only after a second inventory has asked why it stopped */
     kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
     assert_int_equal(vm->claims, 1);
-    assert_int_equal(vm->claim[0].index, since); /* else it was let go, and is started anew */
+    assert_int_equal(vm->claim[0].index, since); /* a new claim would mean a restart */
     kit_close(&k);
 }
 

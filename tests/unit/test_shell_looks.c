@@ -121,13 +121,13 @@ static void an_agent_that_ends_during_a_look_is_minded(void **state)
     kit_add_vm(&k);
     state_remove_job(k.sh->replica.st, state_job(k.sh->replica.st, kit_web(&k)->job));
     kit_web(&k)->job = 0;
-    kit_web(&k)->wait = true; /* it is not asked at once */
+    kit_web(&k)->wait = true; /* delays the next job */
     since = kit_web(&k)->claim[0].index;
     r = kit_begin_inventory(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
     kit_end(&k, r, 0, NOTHING);
     assert_int_equal(kit_web(&k)->claims, 1);
-    assert_int_equal(kit_web(&k)->claim[0].index, since); /* else it was let go, and is started anew */
+    assert_int_equal(kit_web(&k)->claim[0].index, since); /* a new claim would mean a restart */
     assert_string_equal(k.sh->inventory.ended, "");       /* nor is the agent asked why it stopped */
     kit_close(&k);
 }
