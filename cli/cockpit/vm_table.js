@@ -98,7 +98,7 @@ function row(name, chosen) {
             const text = [note(vm), vm.next && "pending changes"].filter(Boolean).join("; ");
 
             box.checked = chosen.has(name);
-            cells[1].replaceChildren(state(vm.suspended ? "suspended" : shownState(vm)),
+            cells[1].replaceChildren(state(vm.state === "paused" && vm.suspended ? "suspended" : shownState(vm)),
                 text && element("small", {title: vm.next ? `${text}: ${vm.next}` : text}, text));
             cells[2].replaceChildren(...vm.node ? [link("node", vm.node)]
                 : vm.owner ? ["(", link("node", vm.owner), ")"] : ["-"]); // a stopped VM's assigned node

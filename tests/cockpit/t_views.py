@@ -68,6 +68,15 @@ def test_an_open_view_follows_the_loss_and_return_of_quorum(page):
     page.until("known states", lambda: "unknown" not in page.text("main") and not page.all("#notice section"))
 
 
+def test_a_suspended_vm_on_a_lost_node_is_unknown(page):
+    cluster = page.new_cluster(THREE)
+    page.open("/vms")
+    cluster.order("suspend web1")
+    see_row(page, "web1", "suspended")
+    cluster.order("cut node2", "cut node3")
+    see_row(page, "web1", "unknown last known: paused")
+
+
 def test_a_vm_without_its_storage_is_not_counted_as_running(page):
     """node3 has no fence device, and finds its volume gone when it returns."""
     cluster = page.new_cluster("""
