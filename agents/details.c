@@ -143,7 +143,7 @@ static int run_details_action(struct action *a)
     int rc = bounded_ask(print_all_vms, ocf_left_ms() - SPARE_MS, &b);
 
     (void)a;
-    (void)fwrite(b.data, 1, b.len, stdout);
+    ocf_pass_on(&b);
     return rc <= OCF_SUCCESS ? OCF_SUCCESS
                              : ocf_fail(rc, "cannot read the definitions in '%s'", ocf_get("paths"));
 }

@@ -10,12 +10,14 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/buf.h"
 #include "common/clock.h"
 #include "config.h"
 
 static const struct ocf_agent *agent;
 static const struct ocf_action *action;
 static long started_ms, timeout_ms;
+static const char *reason_prefix = "";
 
 const char *ocf_action(void)
 {
@@ -134,13 +136,19 @@ static void flatten(char *s)
     }
 }
 
+void ocf_set_reason_prefix(const char *prefix)
+{
+    reason_prefix = prefix;
+}
+
 int ocf_fail(int rc, const char *fmt, ...)
 {
     char text[2048];
+    const size_t len = g_strlcpy(text, reason_prefix, sizeof text);
     va_list ap;
 
     va_start(ap, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, ap);
+    (void)vsnprintf(text + len, sizeof text - len, fmt, ap);
     va_end(ap);
     flatten(text);
     reason_shorten(text);
@@ -163,6 +171,14 @@ int ocf_need(const char *name)
     }
     return ocf_fail(OCF_ERR_CONFIGURED, "required parameter '%s' is not set (%s)", name,
                     p ? p->shortdesc : "value");
+}
+
+void ocf_pass_on(const struct buf *output)
+{
+    if (output->len > 0) {
+        (void)fwrite(output->data, 1, output->len, stdout);
+        (void)fflush(stdout);
+    }
 }
 
 void ocf_say(const char *fmt, ...)

@@ -83,6 +83,11 @@ void ocf_sleep_ms(long ms);
 int ocf_fail(int rc, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The same from an error: its message, then its hint. */
 int ocf_fail_err(int rc, const struct err *e);
+/* Later reasons begin with this short text, which is not copied and may change. */
+void ocf_set_reason_prefix(const char *prefix);
+/* Writes what a child has printed (bounded.h) to standard output. */
+struct buf;
+void ocf_pass_on(const struct buf *output);
 /* A line on standard output, flushed at once: the daemon reads it while the action runs. */
 void ocf_say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 

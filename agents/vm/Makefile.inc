@@ -14,6 +14,8 @@ libagents_a_SOURCES += \
 	agents/vm/disk_defaults.c agents/vm/disk_defaults.h \
 	agents/vm/hotplug_disk.c agents/vm/hotplug_disk.h \
 	agents/vm/image_marks.c agents/vm/image_marks.h \
+	agents/vm/image_watch.c agents/vm/image_watch.h \
+	agents/vm/open_images.c agents/vm/open_images.h \
 	agents/vm/installer_key.c agents/vm/installer_key.h \
 	agents/vm/inventory.c agents/vm/inventory.h \
 	agents/vm/left_images.c agents/vm/left_images.h \

@@ -13,6 +13,7 @@
 #include "base/files.h"
 #include "base/program.h"
 #include "common/clock.h"
+#include "vm/image_watch.h"
 #include "vm/images.h"
 #include "vm/ownership.h"
 #include "volume/volume_id.h"
@@ -403,8 +404,11 @@ static int prepare_and_run_action(struct action *a)
         fail_if_pending_shutdown_completes() != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
-    rc = action_has_requirement(a, NEEDS_IMAGE_WATCH) ? images_watch_during(run_action_with_timeout, a)
-                                                      : run_action_with_timeout(a);
+    if (action_has_requirement(a, NEEDS_IMAGE_WATCH)) {
+        image_watch_begin();
+    }
+    rc = run_action_with_timeout(a);
+    image_watch_end(rc);
     if (a->row.finish != NULL) {
         a->row.finish(a, rc);
     }

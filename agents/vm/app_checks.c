@@ -484,9 +484,7 @@ static int run_application_checks(struct action *a)
 
     (void)a;
     (void)bounded_ask(probe_all_applications, ocf_left_ms() - SPARE_MS, &b);
-    if (b.len > 0) {
-        (void)fwrite(b.data, 1, b.len, stdout);
-    }
+    ocf_pass_on(&b);
     return OCF_SUCCESS;
 }
 

@@ -174,7 +174,7 @@ static int run_ping_guests_action(struct action *a)
     int rc = bounded_ask(ping_all_guests, ocf_left_ms() - SPARE_MS, &b);
 
     (void)a;
-    (void)fwrite(b.data, 1, b.len, stdout);
+    ocf_pass_on(&b);
     return rc == OCF_SUCCESS || rc < 0
                ? OCF_SUCCESS
                : ocf_fail(OCF_ERR_GENERIC,

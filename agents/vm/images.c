@@ -1,11 +1,9 @@
 #include "vm/images.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,13 +17,13 @@
 #include "vm/action.h"
 #include "vm/image_marks.h"
 #include "vm/left_images.h"
+#include "vm/open_images.h"
 #include "vm/ownership.h"
 #include "vm/unmarked.h"
 
 #define LIST_MAX    (16u << 20)
 #define SKEW_NS     UINT64_C(5000000000) /* tolerance for file times, which each host sets by its own clock */
 #define GUARD_MS    5000                 /* the longest that hung storage delays a stop */
-#define WATCH_MS    250
 #define REASON_SIZE 340
 
 /* The state of one check of a VM's images. `given` is the cluster's record of them; `files` and `overlays`
@@ -439,77 +437,6 @@ static int print_vms_with_possible_overlays(struct images_scan *c)
 
 /* ---- while the VM runs (D11) ---- */
 
-enum open_state {
-    NOT_OPEN,
-    OPEN_READING,
-    OPEN_WRITING,
-    OPEN_UNNAMED /* QEMU's open file was deleted or replaced at this path */
-};
-
-/* True if a file that QEMU has open is the image `file`. `st` is the open file's status, or NULL if
- * unknown. `has_image_path` is true if the open file has the image's path. `recorded_inode` is the image's
- * inode in the cluster's record, or 0. */
-static bool is_same_image(const struct stat *st, bool has_image_path, const struct image_file *file,
-                          uint64_t recorded_inode)
-{
-    if (st == NULL) {
-        return has_image_path && file->entry.inode != 0 &&
-               (recorded_inode == 0 || file->entry.inode == recorded_inode);
-    }
-    /* A remounted volume has a different device number, but the same inodes. */
-    return st->st_ino == file->entry.inode &&
-           (st->st_dev == file->dev || st->st_ino == recorded_inode || has_image_path);
-}
-
-static enum open_state image_open_state_of_fd(int proc_fd_dir, const char *fd_name,
-                                              const struct image_file *file, const char *resolved_image_path,
-                                              uint64_t recorded_inode)
-{
-    size_t len = strlen(resolved_image_path);
-    char link[PATH_MAX];
-    ssize_t n = readlinkat(proc_fd_dir, fd_name, link, sizeof link - 1);
-    struct stat st, mode;
-    bool known, named;
-
-    link[n > 0 ? n : 0] = '\0';
-    if (link[0] != '/' || strncmp(link, "/dev/", 5) == 0) {
-        return NOT_OPEN;
-    }
-    named = strncmp(link, resolved_image_path, len) == 0 &&
-            (link[len] == '\0' || strcmp(link + len, " (deleted)") == 0);
-    known = fstatat(proc_fd_dir, fd_name, &st, 0) == 0 && S_ISREG(st.st_mode);
-    if (is_same_image(known ? &st : NULL, named, file, recorded_inode)) {
-        return fstatat(proc_fd_dir, fd_name, &mode, AT_SYMLINK_NOFOLLOW) == 0 && (mode.st_mode & S_IWUSR) != 0
-                   ? OPEN_WRITING
-                   : OPEN_READING;
-    }
-    return named || (known && st.st_ino == recorded_inode) ? OPEN_UNNAMED : NOT_OPEN;
-}
-
-static enum open_state image_open_state_in_qemu(int pid, const struct image_file *file,
-                                                const struct image_entry *recorded)
-{
-    char path[64], real[PATH_MAX];
-    enum open_state held = NOT_OPEN;
-    const struct dirent *de;
-    bool unnamed = false;
-    AUTO_CLOSEDIR DIR *dir = NULL;
-
-    if (realpath(file->entry.path, real) == NULL) {
-        (void)snprintf(real, sizeof real, "%s", file->entry.path);
-    }
-    (void)snprintf(path, sizeof path, "/proc/%d/fd", pid);
-    dir = opendir(path);
-    while (dir != NULL && (de = readdir(dir)) != NULL) {
-        enum open_state one = image_open_state_of_fd(dirfd(dir), de->d_name, file, real,
-                                                     recorded != NULL ? recorded->inode : 0);
-
-        unnamed = unnamed || one == OPEN_UNNAMED;
-        held = one != OPEN_UNNAMED && one > held ? one : held;
-    }
-    return held == NOT_OPEN && unnamed ? OPEN_UNNAMED : held;
-}
-
 /* Copies the backing files of the disk `disk_target` from the old record to the new one. Its image was
  * deleted or replaced, so they cannot be read from its header. */
 static void keep_recorded_backing_files(struct images_scan *c, const char *disk_target)
@@ -733,15 +660,29 @@ const struct action_row action_images = {
     .run = run_image_check_action,
 };
 
-static int detect_lost_images_in_child(void)
+bool images_are_guarded(void)
+{
+    return image_check_mode_is("guard");
+}
+
+bool images_report_if_lost(struct image_set *checked)
 {
     struct images_scan c = {.e = ERR_INIT};
     bool lost = vm_definition(&vm.domain, &c.e) == RC_OK && qemu_uuid(vm.domain.uuid, vm.uuid) &&
                 report_running_vm_images(&c, true) == RC_REFUSED;
 
+    *checked = c.files;
+    c.files = (struct image_set){};
     (void)free_scan_and_return_ocf_code(&c, RC_OK);
     domain_fini(&vm.domain);
-    return lost ? OCF_ERR_GENERIC : OCF_SUCCESS;
+    return lost;
+}
+
+static int detect_lost_images_in_child(void)
+{
+    CLEANUP(image_set_fini) struct image_set checked = {};
+
+    return images_report_if_lost(&checked) ? OCF_ERR_GENERIC : OCF_SUCCESS;
 }
 
 static int record_stopped_vm_images_in_child(void)
@@ -760,14 +701,6 @@ static int record_running_vm_images_in_child(void)
     return free_scan_and_return_ocf_code(&c, RC_OK);
 }
 
-static void pass_on_output(const struct buf *b)
-{
-    if (b->len > 0) {
-        (void)fwrite(b->data, 1, b->len, stdout);
-        (void)fflush(stdout);
-    }
-}
-
 /* Runs fn in a child and passes on its output. Returns -1 if the storage hangs, which must not prevent a
  * stop or a comparison. */
 static int run_in_child_with_timeout(int (*fn)(void))
@@ -777,50 +710,18 @@ static int run_in_child_with_timeout(int (*fn)(void))
     int rc = bounded_ask(fn, ms < GUARD_MS ? ms : GUARD_MS, &b);
 
     if (rc >= 0) {
-        pass_on_output(&b);
+        ocf_pass_on(&b);
     }
     return rc;
-}
-
-static int fail_with_lost_image(void)
-{
-    return ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
-                                     "only in the running VM (D11)");
 }
 
 /* The cluster also checks for deleted images before it orders a stop, but might not know of a very recent
  * deletion yet (D11). */
 int images_refuse_stop_if_image_deleted(void)
 {
-    return image_check_mode_is("guard") &&
-                   run_in_child_with_timeout(detect_lost_images_in_child) == OCF_ERR_GENERIC
-               ? fail_with_lost_image()
+    return images_are_guarded() && run_in_child_with_timeout(detect_lost_images_in_child) == OCF_ERR_GENERIC
+               ? ocf_fail(OCF_ERR_GENERIC, IMAGE_LOST_REASON)
                : OCF_SUCCESS;
-}
-
-static int watch_images_in_child(void)
-{
-    const pid_t agent = getppid();
-
-    do {
-        ocf_sleep_ms(WATCH_MS);
-    } while (detect_lost_images_in_child() != OCF_ERR_GENERIC);
-    (void)kill(agent, SIGTERM);
-    return OCF_ERR_GENERIC;
-}
-
-int images_watch_during(int (*run)(struct action *a), struct action *a)
-{
-    CLEANUP(buf_fini) struct buf record = BUF_INIT;
-    struct bounded_child watcher;
-    const bool is_watched = image_check_mode_is("guard") && bounded_begin(&watcher, watch_images_in_child, 0);
-    const int rc = run(a);
-
-    if (!is_watched || bounded_end(&watcher, &record) != OCF_ERR_GENERIC || rc == OCF_SUCCESS) {
-        return rc;
-    }
-    pass_on_output(&record);
-    return fail_with_lost_image();
 }
 
 void images_record_running_vm(void)

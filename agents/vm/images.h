@@ -8,6 +8,9 @@
 #ifndef CLUSTERD_AGENTS_IMAGES_H
 #define CLUSTERD_AGENTS_IMAGES_H
 
+#define IMAGE_LOST_REASON                                                                                    \
+    "a disk image was deleted or replaced, and only the running VM still has its data (D11)"
+
 /* Before a start, fails if an image might not hold the VM's latest data, because it was replaced or
  * modified, or has a newer overlay (D10) or a marker (image_marks.h). Returns an OCF code. */
 int images_check_before_vm_start(void);
@@ -18,10 +21,12 @@ int images_check_before_hotplug(const struct domain *added);
 /* Before a stop or save, fails if an image was deleted or replaced, so that only the running QEMU still
  * has its data (D11). Returns an OCF code. */
 int images_refuse_stop_if_image_deleted(void);
-/* Calls `run`, and cancels the action if that happens meanwhile. QEMU opens the images by their paths again
- * when a save or migration ends. Returns the code of `run`. */
-struct action;
-int images_watch_during(int (*run)(struct action *a), struct action *a);
+/* Whether the cluster has asked for that check. */
+bool images_are_guarded(void);
+/* That check, for a child process: it overwrites `vm`, and hangs if the storage does. Prints a new record if
+ * an image is lost. The caller frees `checked`, which gets the files as they were before the check. */
+struct image_set;
+bool images_report_if_lost(struct image_set *checked);
 /* With image_check=running, prints a new record of the VM's images, unless its storage is slow to answer. */
 void images_record_running_vm(void);
 /* After a stop, prints a new record of the VM's images for the cluster, with their final modification

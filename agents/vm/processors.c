@@ -227,7 +227,7 @@ static int run_report_cpus_action(struct action *a)
     int rc = bounded_ask(print_host_and_vm_cpu_report, ocf_left_ms() - SPARE_MS, &b);
 
     (void)a;
-    (void)fwrite(b.data, 1, b.len, stdout);
+    ocf_pass_on(&b);
     if (rc >= 0) {
         return rc; /* a child that failed has printed its own reason */
     }

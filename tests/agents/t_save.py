@@ -1,6 +1,7 @@
 """The VM agent saves a running VM's memory to a file, and restores the VM from that file on any host. A failed save
 does not lose the guest's memory. A restore is refused if the file is damaged or a disk has changed since the save."""
 
+import contextlib
 import fcntl
 import os
 import re
@@ -254,6 +255,29 @@ def a_save_does_not_stop_the_vm_if_the_daemon_that_requested_it_has_died():
             process.wait(10)
     until("the lock is free", lambda: "lock=free" in (vm.line(1) or []))
     expect(vm.line(1)[2] in ("running", "paused"), vm.line(1))
+    vm.ok(1, "resume")
+    expect(vm.booted().evidence()["boots"] == boots, "it has kept its memory")
+
+
+@test
+def a_save_is_cancelled_if_an_image_is_replaced_meanwhile():
+    """D11: the restored VM would open the other file."""
+    vm = Vm("g1").fresh(1).booted()
+    boots = vm.evidence()["boots"]
+    host(1).run("cp", "-a", vm.disk, f"{vm.disk}.older")
+    host(1).run("ln", vm.disk, f"{vm.disk}.current")
+    try:
+        with contextlib.ExitStack() as stack:
+            with hung_libvirtd(1):  # so that the save cannot end too early
+                process, pid = stack.enter_context(vm.background(1, "save", image_check="guard"))
+                until("it holds the lock", lambda: "lock=held" in (vm.line(1, CRM_meta_timeout="1000") or []))
+                host(1).run("mv", f"{vm.disk}.older", vm.disk)
+                until("the watch has ended", lambda: host(1).run("pgrep", "-P", pid, "-r", "Z", check=False).stdout)
+            answer = vm.finish(process)
+    finally:
+        host(1).run("mv", f"{vm.disk}.current", vm.disk)
+    expect(answer.rc == 1 and "deleted or replaced" in answer.reason and "cancelled" in answer.reason, answer)
+    expect(any(line.startswith("record: lost,") for line in answer.out), answer)
     vm.ok(1, "resume")
     expect(vm.booted().evidence()["boots"] == boots, "it has kept its memory")
 
