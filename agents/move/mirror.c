@@ -35,7 +35,6 @@
 static struct mirrors m;
 static struct err why; /* the error that the action reports */
 static bool switching; /* set as soon as it is possible that a disk has switched to its new file */
-static bool may_have_pins;
 
 /* ---- waiting for other jobs ---- */
 
@@ -391,11 +390,7 @@ static int pin_source_images(void)
     for (size_t i = 0; i < m.n; i++) {
         const struct domain_disk *disk = domain_disk(&m.live, m.v[i].disk);
 
-        if (m.v[i].switched || disk == nullptr || !image_needs_pin(disk)) {
-            continue;
-        }
-        may_have_pins = true;
-        if (pin_image(m.dom, disk, &why) != RC_OK) {
+        if (!m.v[i].switched && disk != nullptr && pin_image(m.dom, disk, &why) != RC_OK) {
             return why.rc;
         }
     }
@@ -492,13 +487,13 @@ static int clean_up_interrupted_move(void)
 {
     int rc = RC_OK;
 
-    may_have_pins = true;
     if (!abort_block_copies()) {
         rc = why.msg[0] ? RC_FAILED
                         : err_set(&why, RC_FAILED,
                                   "cannot stop a libvirt block job that copies one of the VM's disks");
     }
     rc = rc == RC_OK ? fix_snapshot_paths_and_report_definition() : rc;
+    unpin_images(m.dom);
     ocf_say("state: %s", virt_state_word(virt_state(m.dom)));
     if (rc == RC_OK) {
         ocf_say("settled: yes");
@@ -531,7 +526,9 @@ static int check_and_move_disks(void)
     if (rc != RC_OK) {
         return report_move_refused_before_start();
     }
-    return move_disks();
+    rc = move_disks();
+    unpin_images(m.dom);
+    return rc;
 }
 
 static int load_and_clean_up_interrupted_move(void)
@@ -551,9 +548,6 @@ static int call_with_connection_of_action(struct action *a, int (*fn)(void))
     m.conn = a->conn;
     m.dom = a->dom;
     rc = fn();
-    if (may_have_pins) {
-        unpin_images(m.dom);
-    }
     a->conn = m.conn;
     a->dom = m.dom;
     mirrors_fini(&m);

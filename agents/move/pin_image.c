@@ -27,7 +27,7 @@ static bool has_entry(struct json_object *list, const char *member, const char *
     return false;
 }
 
-bool image_needs_pin(const struct domain_disk *disk)
+static bool image_needs_pin(const struct domain_disk *disk)
 {
     /* The other formats always keep their file writable, for their metadata. */
     return disk->writable && strcmp(disk->type, "file") == 0 && strcmp(image_format(disk), "raw") == 0;

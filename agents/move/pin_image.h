@@ -16,7 +16,6 @@
 #include "common/err.h"
 #include "domain/domain.h"
 
-bool image_needs_pin(const struct domain_disk *disk);
 /* Call this before a block copy or an overlay. `disk` is from the live XML, and may need no pin. */
 int pin_image(virDomainPtr dom, const struct domain_disk *disk, struct err *e);
 /* Removes all pins, also those of a killed agent, unless a block copy is still running. */
