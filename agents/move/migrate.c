@@ -28,6 +28,7 @@
 #include "move/placeholder.h"
 
 #define ARRIVE_LOOK_MS 50
+#define FAILURE_SIZE   600
 
 /*
  * Peer to peer: the source's libvirtd drives the migration and holds a connection to the target's, so the
@@ -91,6 +92,33 @@ static int check_ends(struct action *a)
     return OCF_SUCCESS;
 }
 
+/* `what` completes the sentence "The live migration ...". */
+static void describe_failure(enum job_end end, const char *faults, long long remaining, const char *target,
+                             char what[FAILURE_SIZE])
+{
+    if (faults[0] != '\0') {
+        (void)snprintf(what, FAILURE_SIZE, "failed (%.80s): %s", end == JOB_TIMED_OUT ? "timed out" : m.c.why,
+                       faults);
+    } else if (end == JOB_TIMED_OUT && m.c.steer.why[0] != '\0') {
+        (void)snprintf(what, FAILURE_SIZE, "was aborted: %s", m.c.steer.why);
+    } else if (end == JOB_TIMED_OUT) { /* it has only been too slow */
+        (void)snprintf(what, FAILURE_SIZE, "timed out after %s (memory left to copy: %s)",
+                       duration_text(ocf_timeout_ms()).text,
+                       remaining < 0 ? "unknown" : size_text((uint64_t)remaining).text);
+    } else if (end == JOB_CANCELLED) {
+        (void)snprintf(what, FAILURE_SIZE, "was cancelled");
+    } else if (strstr(m.c.why, "features: ht") != NULL) { /* libvirt 11.10 ignores this difference */
+        (void)snprintf(what, FAILURE_SIZE,
+                       "failed: %.120s (QEMU 7.2 and 10 describe a socket with several vCPUs differently, so "
+                       "the VM needs a restart: "
+                       "clusterctl vm stop %.64s && clusterctl vm start %.64s --node %.64s)",
+                       m.c.why, vm.name, vm.name, target);
+    } else {
+        (void)snprintf(what, FAILURE_SIZE, "failed: %s", m.c.why);
+        vm_recheck_blockers_after_failed_move(m.dom, m.c.why);
+    }
+}
+
 /*
  * S6: after a failure the VM runs on at its source. libvirt sees to it; nothing is resumed here, because a
  * source that libvirt left paused may have a target that runs (C5): that is the cluster's to decide, and it
@@ -100,33 +128,13 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
                 long long remaining)
 {
     enum virt_state there;
-    char what[600], faults[200] = "";
+    char what[FAILURE_SIZE], faults[200] = "";
     int pid;
 
     if (here == VIRT_RUNNING && end != JOB_CANCELLED && m.c.steer.why[0] == '\0') {
         copying_describe_network_faults(&m.c, faults, sizeof faults);
     }
-    if (faults[0] != '\0') {
-        (void)snprintf(what, sizeof what, "failed (%.80s): %s", end == JOB_TIMED_OUT ? "timed out" : m.c.why,
-                       faults);
-    } else if (end == JOB_TIMED_OUT && m.c.steer.why[0] != '\0') {
-        (void)snprintf(what, sizeof what, "was aborted: %s", m.c.steer.why);
-    } else if (end == JOB_TIMED_OUT) { /* it has only been too slow */
-        (void)snprintf(what, sizeof what, "timed out after %s (memory left to copy: %s)",
-                       duration_text(ocf_timeout_ms()).text,
-                       remaining < 0 ? "unknown" : size_text((uint64_t)remaining).text);
-    } else if (end == JOB_CANCELLED) {
-        (void)snprintf(what, sizeof what, "was cancelled");
-    } else if (strstr(m.c.why, "features: ht") != NULL) { /* libvirt 11.10 ignores this difference */
-        (void)snprintf(what, sizeof what,
-                       "failed: %.120s (QEMU 7.2 and 10 describe a socket with several vCPUs differently, so "
-                       "the VM needs a restart: "
-                       "clusterctl vm stop %.64s && clusterctl vm start %.64s --node %.64s)",
-                       m.c.why, vm.name, vm.name, target);
-    } else {
-        (void)snprintf(what, sizeof what, "failed: %s", m.c.why);
-        vm_recheck_blockers_after_failed_move(m.dom, m.c.why);
-    }
+    describe_failure(end, faults, remaining, target, what);
     if (end == JOB_TIMED_OUT || end == JOB_CANCELLED) {
         pace_say_tried(&m.c.steer.pace, m.c.link_rate, method_compresses_all_pages(m.c.method));
     }
