@@ -140,10 +140,12 @@ static void print_readiness(struct json_object *vm)
 
 static void print_vm(struct json_object *vm)
 {
+    const bool is_known = strcmp(out_text(vm, "state"), "unknown") != 0;
+
     printf("VM %s\n", out_text(vm, "name"));
     printf("  state        %s%s%s%s%s, should be %s\n", colour(state_colour(out_text(vm, "state"))),
            out_text(vm, "state"), colour(COLOUR_NONE), describe_last_known_state(vm).text,
-           is_suspended(vm) ? " (suspended manually)" : "", out_text(vm, "wanted"));
+           is_known && is_suspended(vm) ? " (suspended manually)" : "", out_text(vm, "wanted"));
     if (describe_unknown_reason(vm) != NULL) {
         printf("  reason       %s\n", describe_unknown_reason(vm));
     }

@@ -104,8 +104,12 @@ const WEIGHT = {
  * Returns the state to show for a VM. One whose guest does no work is not shown as running.
  * @param {Vm} vm
  */
-export const shownState = (vm) =>
-    (vm.state !== "running" ? vm.state : vm.condition || (vm.guest === "hangs" ? "hung" : vm.state));
+export function shownState(vm) {
+    if (vm.state === "paused" && vm.suspended) {
+        return "suspended";
+    }
+    return vm.state !== "running" ? vm.state : vm.condition || (vm.guest === "hangs" ? "hung" : vm.state);
+}
 
 /**
  * Renders a state as an icon and clusterctl's name for it, so that states differ in more than their colour.

@@ -19,7 +19,8 @@ const home = (vm) => vm.node || (vm.state === "unknown" ? vm.owner : null);
 
 /** @type {Record<string, Block["kind"]>} the kind of block for each state that is not "busy" */
 const KINDS = {
-    running: "here", sleeping: "here", paused: "lost", failed: "lost", frozen: "lost", hung: "lost", unknown: "unknown",
+    running: "here", sleeping: "here", paused: "lost", suspended: "lost", failed: "lost", frozen: "lost", hung: "lost",
+    unknown: "unknown",
 };
 
 /** Indexes the VMs and incoming operations by node, so that a change redraws only the affected nodes. */

@@ -22,8 +22,8 @@ function overview(vm, more) {
     const isKnown = vm.state !== "unknown";
 
     return facts([
-        ["State", element("span", {}, stateOf(vm), vm.suspended && " (suspended by an operator)",
-            remark(whyUnknown(vm)))],
+        ["State", element("span", {}, stateOf(vm),
+            vm.suspended && isKnown && vm.state !== "paused" && " (suspended by an operator)", remark(whyUnknown(vm)))],
         ["Ready", vm.state === "running" && element("span", {}, vm.ready ? "yes" : "no",
             remark(more?.ready_after_ms ? `the last measured start took ${seconds(more.ready_after_ms)}` : ""))],
         ["Desired state", vm.wanted !== vm.state && vm.wanted],

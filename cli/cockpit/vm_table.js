@@ -14,7 +14,7 @@ const USAGE_PACE = {refreshMs: 10000, pollMs: 30000};
 
 /** The sort order of the states: those that need attention come first. */
 const STATES = ["failed", "unknown", "frozen", "hung", "paused", "starting", "stopping", "saving", "restoring",
-    "migrating", "sleeping", "running", "saved", "stopped"];
+    "migrating", "sleeping", "running", "suspended", "saved", "stopped"];
 const PRIORITIES = ["high", "medium", "low", "none"];
 
 /** @type {Map<string, Load>} of the running VMs, by name */
@@ -98,7 +98,7 @@ function row(name, chosen) {
             const text = [note(vm), vm.next && "pending changes"].filter(Boolean).join("; ");
 
             box.checked = chosen.has(name);
-            cells[1].replaceChildren(state(vm.state === "paused" && vm.suspended ? "suspended" : shownState(vm)),
+            cells[1].replaceChildren(state(shownState(vm)),
                 text && element("small", {title: vm.next ? `${text}: ${vm.next}` : text}, text));
             cells[2].replaceChildren(...vm.node ? [link("node", vm.node)]
                 : vm.owner ? ["(", link("node", vm.owner), ")"] : ["-"]); // a stopped VM's assigned node
