@@ -35,7 +35,7 @@ struct members {
     char name[NODES_MAX + 1][NAME_SIZE], address[NODES_MAX + 1][ADDRESS_SIZE];
     node_set wanted;
     bool witness;            /* corosync is to count one */
-    unsigned device_votes;   /* that corosync expects although there is no witness; on_looked() checks why */
+    bool has_device_votes;   /* corosync expects them although there is no witness; on_looked() checks why */
     struct slow_call *write; /* of the file, with a struct file_update; NULL: none */
     bool write_failed;
     unsigned tries;
@@ -135,7 +135,7 @@ static bool has_witness(const char *text)
  * vote until the next reload, so the last node of two would never regain quorum (A12). */
 static bool counts_removed_device(const struct members *m, const char *text)
 {
-    return m->device_votes != 0 && (text == nullptr || strstr(text, "quorum.device.model ") == nullptr);
+    return m->has_device_votes && (text == nullptr || strstr(text, "quorum.device.model ") == nullptr);
 }
 
 /* A daemon that starts without quorum does not know the members yet. */
@@ -153,7 +153,7 @@ static void on_looked(void *ctx, const struct run_result *res, bool gone)
 
     (void)gone;
     tool_ended(m);
-    m->device_votes = 0;
+    m->has_device_votes = false;
     if (same && !m->unread) {
         return;
     }
@@ -324,8 +324,8 @@ static void on_leave(void *ctx)
 
 static void check_device_votes(struct members *m, const struct votequorum_info *now)
 {
-    m->device_votes = m->witness ? 0 : now->qdevice_votes;
-    if (m->device_votes != 0 && !m->timer && !m->tool) {
+    m->has_device_votes = !m->witness && now->qdevice_votes != 0;
+    if (m->has_device_votes && !m->timer && !m->tool) {
         schedule(m, LEAD_MS);
     }
 }
