@@ -146,6 +146,11 @@ check_PROGRAMS += tests/unit/test_shell_jobs
 tests_unit_test_shell_jobs_SOURCES = tests/unit/test_shell_jobs.c
 tests_unit_test_shell_jobs_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_unit_test_shell_jobs_LDADD = libshellkit.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/test_shell_moves
+tests_unit_test_shell_moves_SOURCES = tests/unit/test_shell_moves.c
+tests_unit_test_shell_moves_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_unit_test_shell_moves_LDADD = libshellkit.a libshell.a libjournal.a libcore.a libcommon.a $(ZSTD_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/test_shell_quorum
 tests_unit_test_shell_quorum_SOURCES = tests/unit/test_shell_quorum.c
 tests_unit_test_shell_quorum_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)

@@ -11,9 +11,10 @@
 #define KIT_RUNS_MAX 32
 
 /* What an inventory may say. */
-#define UUID    "00000000-0000-4000-8000-000000000001"
-#define RUNS    "libvirt: ok\nvm " UUID " running web pid=12 lock=free\nend 1\n"
-#define NOTHING "libvirt: ok\nend 0\n"
+#define UUID     "00000000-0000-4000-8000-000000000001"
+#define RUNS     "libvirt: ok\nvm " UUID " running web pid=12 lock=free\nend 1\n"
+#define NOTHING  "libvirt: ok\nend 0\n"
+#define REV(rev) "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=" rev "\nend 1\n"
 
 struct kit_run { /* a program that the shell asked for */
     uint64_t id;
@@ -97,6 +98,10 @@ void kit_run_vm(struct kit *k);
 struct vm *kit_web(const struct kit *k);
 /* Makes the node start an inventory, and returns that program. */
 struct kit_run *kit_begin_inventory(struct kit *k);
+/* Makes the node take an inventory, whose output is `text`. */
+void kit_take_inventory(struct kit *k, const char *text);
+/* Sends the command to stop "web", and returns the program that runs `action`, or NULL. */
+struct kit_run *kit_stop_web(struct kit *k, unsigned flags, const char *action);
 /* Adds node 2, "other", which never comes. */
 void kit_add_node(struct kit *k);
 

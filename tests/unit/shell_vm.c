@@ -42,6 +42,24 @@ struct kit_run *kit_begin_inventory(struct kit *k)
     return kit_find(k, "inventory");
 }
 
+void kit_take_inventory(struct kit *k, const char *text)
+{
+    kit_end(k, kit_begin_inventory(k), 0, text);
+}
+
+struct kit_run *kit_stop_web(struct kit *k, unsigned flags, const char *action)
+{
+    struct event e;
+
+    event_init(&e, EV_CMD_VM_STOP);
+    snprintf(e.subject, sizeof e.subject, "web");
+    e.flags = flags;
+    shell_command(k->sh, 1, &e);
+    kit_pass(k, 100);
+    assert_int_equal(k->answer_rc, 0);
+    return kit_find(k, action);
+}
+
 void kit_add_node(struct kit *k)
 {
     struct event e;

@@ -114,7 +114,7 @@ static void a_vm_that_should_be_stopped_is_stopped_even_if_the_change_event_is_m
     (void)state;
     run_vm(&k);
     pass_seconds(&k, 20);
-    state_vm(k.sh->replica.st, "web")->wanted = WANT_STOPPED; /* no event marks the VM as changed */
+    kit_web(&k)->wanted = WANT_STOPPED; /* no event marks the VM as changed */
     pass_seconds(&k, 10);
     assert_null(kit_find(&k, "stop"));
     pass_seconds(&k, 50);

@@ -10,7 +10,6 @@
 
 #include "tests/unit/shell_kit.h"
 
-#define REV   "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=1f\nend 1\n"
 #define BASE  "/var/lib/clusterd/volumes/v/base.img"
 #define MOVED "image: /var/lib/clusterd/volumes/v/new.img\nbelow: " BASE "\nxml: <new/>\ndisks: 6 bytes\n"
 
@@ -21,7 +20,7 @@ static void a_backing_file_counts_as_a_disk(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
     assert_string_equal(kit_web(&k)->xml, "<new/>");
     assert_int_equal(kit_web(&k)->disks, 2);
@@ -36,12 +35,12 @@ static void an_outdated_disk_check_is_ignored(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL), 0);
     kit_web(&k)->claim[0].index = k.sh->replica.applied;
     kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
     assert_string_equal(kit_web(&k)->xml, "<domain/>");
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, MOVED); /* the check was repeated */
     assert_string_equal(kit_web(&k)->xml, "<new/>");
     kit_close(&k);
@@ -54,7 +53,7 @@ static void a_character_may_span_two_lines_of_xml(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "image: " BASE "\nxml: <a>+%C3\nxml: %A4</a>\ndisks: 10 bytes\n");
     assert_string_equal(kit_web(&k)->xml, "<a>+\xc3\xa4</a>");
     kit_close(&k);
@@ -69,7 +68,7 @@ static void the_whole_definition_follows(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     assert_string_equal(event_get(&kit_find(&k, "disks")->param, "whole"), "1");
     (void)snprintf(output, sizeof output, "%sdisks: as defined\n", stuck);
     kit_end(&k, kit_find(&k, "disks"), 0, output);
@@ -99,11 +98,11 @@ static void a_running_blocker_comes_and_goes(void **state)
     (void)state;
     kit_run_vm(&k);
     for (int i = 0; i < 2; i++) { /* the second check confirms that the state has it */
-        kit_end(&k, kit_begin_inventory(&k), 0, REV);
+        kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
         kit_end(&k, kit_find(&k, "disks"), 0, blocked);
         assert_string_equal(kit_web(&k)->fixed, "nvme");
     }
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     assert_null(kit_find(&k, "disks"));
     kit_end(&k, kit_begin_inventory(&k), 0, changed);
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\nagain: QEMU is busy\n");
@@ -120,11 +119,11 @@ static void a_block_job_is_reported_but_is_not_a_blocker(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\ndisk_job: copy:vda\n");
     assert_string_equal(kit_web(&k)->disk_job, "copy:vda");
     assert_string_equal(kit_web(&k)->fixed, "");
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
     assert_string_equal(kit_web(&k)->disk_job, "");
     kit_close(&k);
@@ -141,7 +140,7 @@ static void a_disk_move_during_a_level_change_is_noticed(void **state)
     (void)state;
     kit_run_vm(&k);
     k.sh->replica.st->level = 10;
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
     k.sh->replica.st->level = 11;
     hash = kit_web(&k)->xml_hash.lo;
@@ -176,7 +175,7 @@ static void the_next_definition_follows_too(void **state)
                                  "disk", "/var/lib/clusterd/volumes/v/d.img", "was", hash, "left", "memory",
                                  NULL),
                      0);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, both);
     assert_string_equal(kit_web(&k)->xml, "<d2/>");
     assert_string_equal(kit_web(&k)->next->xml, "<n2/>");
@@ -204,7 +203,7 @@ static void an_edit_during_a_comparison_is_kept(void **state)
     (void)state;
     kit_run_vm(&k);
     hash_hex(kit_web(&k)->xml_hash, hash);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV);
+    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
     assert_int_equal(kit_command(&k, EV_CMD_VM_EDIT, "web", "<n1/>", "uuid", UUID, "memory_mib", "128",
                                  "disk", "/var/lib/clusterd/volumes/v/d.img", "was", hash, "left", "memory",
                                  NULL),

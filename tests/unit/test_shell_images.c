@@ -223,8 +223,6 @@ static void resetting_the_recorded_image_metadata_of_a_volume_skips_running_vms(
     kit_close(&k);
 }
 
-#define REV(rev) "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=" rev "\nend 1\n"
-
 static unsigned count_image_runs(const struct kit *k)
 {
     unsigned count = 0;
@@ -235,13 +233,6 @@ static unsigned count_image_runs(const struct kit *k)
     return count;
 }
 
-static void look(struct kit *k, const char *inventory)
-{
-    shell_look(k->sh);
-    kit_pass(k, 1000);
-    kit_end(k, kit_find(k, "inventory"), 0, inventory);
-}
-
 static void the_run_that_compares_a_vm_also_records_its_images(void **state)
 {
     struct kit k;
@@ -249,14 +240,14 @@ static void the_run_that_compares_a_vm_also_records_its_images(void **state)
     (void)state;
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "record: " DISK "\nrecorded: running\nstate: running\n");
-    look(&k, REV("1"));
+    kit_take_inventory(&k, REV("1"));
     assert_string_equal(param(&k, "disks", "image_check"), "running");
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\nrecord: " STOPPED "\nrecorded: running\n");
     kit_pass(&k, 1000);
     assert_string_equal(kit_web(&k)->images.record, STOPPED);
     assert_int_equal(count_image_runs(&k), 0);
 
-    look(&k, REV("2"));
+    kit_take_inventory(&k, REV("2"));
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n"); /* the storage was slow */
     kit_pass(&k, 1000);
     assert_int_equal(count_image_runs(&k), 1);
@@ -271,7 +262,7 @@ static void a_migrating_vm_is_looked_at_only_if_its_definition_changes(void **st
 
     (void)state;
     kit_add_vm(&k);
-    look(&k, NOTHING);
+    kit_take_inventory(&k, NOTHING);
     s = k.sh->replica.st;
     state_job(s, kit_web(&k)->job)->kind = JOB_MIGRATE;
     shell_look_at_vm(k.sh, &(struct vm_change){.name = "web"});

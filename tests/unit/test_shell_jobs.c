@@ -143,7 +143,7 @@ static void a_volume_start_holds_late_arrivals(void **state)
         kit_add_vm(&k);
         v = state_volume(k.sh->replica.st, "v");
         v->id.has_nonce = true;
-        state_vm(k.sh->replica.st, "web")->claim[0].from = from;
+        kit_web(&k)->claim[0].from = from;
         volume_checks_put_params(k.sh->volumes.checks, v, NULL, &param);
         assert_int_equal(params_has(&param, "hold_arrivals"), from != 0);
         params_fini(&param);
@@ -359,7 +359,7 @@ static void how_a_vm_that_moved_ended_is_asked(void **state)
     j->session = k.sh->base.cfg.session;
     j->timeout_ms = 60000;
     snprintf(j->subject, sizeof j->subject, "web");
-    state_vm(k.sh->replica.st, "web")->job = j->id;
+    kit_web(&k)->job = j->id;
     jobs_start(&k.sh->jobs);
     k.sh->replica.job_mark = 9999; /* once: its number is ahead of the journal */
     kit_end(&k, kit_find(&k, "migrate_to"), 1, "switched: no\n");
@@ -384,7 +384,7 @@ static void cancelled_without_its_job(enum job_kind kind)
     k.sh->runs.first->job.kind = kind;
     kit_pass(&k, 1000);
     assert_false(r->cancelled);
-    state_vm(k.sh->replica.st, "web")->job = 0;
+    kit_web(&k)->job = 0;
     state_remove_job(k.sh->replica.st, state_job(k.sh->replica.st, k.sh->runs.first->job.id));
     kit_pass(&k, 1000);
     assert_true(r->cancelled);
@@ -501,18 +501,9 @@ static void what_is_in_the_page_cache_is_synced_first(void **state)
     kit_close(&k);
 }
 
-#define REV(rev) "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=" rev "\nend 1\n"
 #define MOVED                                                                                                \
     "moved: vda: /v/a -> /v/b%%\nimage: /v/b%%\nimage: /v/a\nxml: <dom\nxml: ain>%0A%25</domain>\ndisks: "   \
     "19 bytes\n"
-
-/* Its next inventory, which says that rev. */
-static void look(struct kit *k, const char *text)
-{
-    shell_look(k->sh);
-    kit_pass(k, 1000);
-    kit_end(k, kit_find(k, "inventory"), 0, text);
-}
 
 /* L1: that a live migration has brought a VM here is known from its source alone, until this node says so:
  * its next boot would not prove that the VM is gone. */
@@ -525,13 +516,13 @@ static void what_a_migration_has_brought_is_told(void **state)
     (void)state;
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    vm = state_vm(k.sh->replica.st, "web");
-    look(&k, RUNS);
+    vm = kit_web(&k);
+    kit_take_inventory(&k, RUNS);
     vm->claim[0].arrived = vm->changed;
-    look(&k, RUNS);
+    kit_take_inventory(&k, RUNS);
     assert_int_equal(vm->claim[0].arrived, 0);
     index = k.sh->replica.st->index;
-    look(&k, RUNS); /* once is enough */
+    kit_take_inventory(&k, RUNS); /* once is enough */
     assert_int_equal(k.sh->replica.st->index, index);
     kit_close(&k);
 }
@@ -545,23 +536,23 @@ static void a_definition_follows_its_disks(void **state)
     (void)state;
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    look(&k, RUNS); /* no word of it: an agent that does not know */
+    kit_take_inventory(&k, RUNS); /* no word of it: an agent that does not know */
     assert_null(kit_find(&k, "disks"));
-    look(&k, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 1, "");
-    look(&k, REV("1f")); /* it failed: once more */
+    kit_take_inventory(&k, REV("1f")); /* it failed: once more */
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
-    look(&k, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     assert_null(kit_find(&k, "disks"));
-    look(&k, REV("20"));
-    look(&k, REV("20"));
+    kit_take_inventory(&k, REV("20"));
+    kit_take_inventory(&k, REV("20"));
     kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
     assert_null(kit_find(&k, "disks")); /* one at a time */
     vm = state_vm(shell_state(k.sh), "web");
     assert_string_equal(vm->xml, "<domain>\n%</domain>");
     assert_int_equal(vm->disks, 2);
     assert_string_equal(vm->disk[0], "/v/b%%");
-    look(&k, REV("20"));
+    kit_take_inventory(&k, REV("20"));
     assert_null(kit_find(&k, "disks"));
     /* What ends it tells as well, before its end is known and the VM may start anew. */
     assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
@@ -581,7 +572,7 @@ static void an_earlier_comparison_does_not_undo_the_report_of_a_job(void **state
     (void)state;
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    look(&k, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
     k.sh->replica.coordinator = 0;
     kit_end(&k, kit_find(&k, "stop"), 1, "image: /v/c\nxml: <c/>\ndisks: 4 bytes\nstate: running\n");
@@ -604,11 +595,11 @@ static void addresses_keep_the_resources_and_wait_for_jobs(void **state)
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, MOVED "state: running\n");
     vm = state_vm(shell_state(k.sh), "web");
-    look(&k, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "assigned: yes\nxml: <a/>\ndisks: 4 bytes\n");
     assert_string_equal(vm->xml, "<a/>");
     assert_int_equal(vm->disks, 2);
-    look(&k, REV("20"));
+    kit_take_inventory(&k, REV("20"));
     assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
     kit_end(&k, kit_find(&k, "disks"), 0, "assigned: yes\nxml: <b/>\ndisks: 4 bytes\n");
     assert_string_equal(vm->xml, "<a/>");
@@ -633,7 +624,7 @@ static void garbage_is_no_definition(void **state)
         char rev[] = REV("a0");
 
         *strstr(rev, "a0") = (char)('1' + (char)i);
-        look(&k, rev);
+        kit_take_inventory(&k, rev);
         assert_non_null(kit_find(&k, "disks"));
         kit_end(&k, kit_find(&k, "disks"), 0, bad[i]);
         assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<domain/>");
@@ -703,7 +694,7 @@ static void a_consumed_state_is_removed_by_its_resume(void **state)
     while (kit_find(&k, "resume") != NULL) { /* the cluster's own */
         kit_end(&k, kit_find(&k, "resume"), 0, "state: paused\n");
     }
-    vm = state_vm(k.sh->replica.st, "web");
+    vm = kit_web(&k);
     vm->saved.tag = 7;
     vm->saved.consumed = true;
     snprintf(vm->saved.path, sizeof vm->saved.path, "/v/web.save");
@@ -718,19 +709,6 @@ static void a_consumed_state_is_removed_by_its_resume(void **state)
     kit_close(&k);
 }
 
-static struct kit_run *stop_web(struct kit *k, unsigned flags, const char *action)
-{
-    struct event e;
-
-    event_init(&e, EV_CMD_VM_STOP);
-    snprintf(e.subject, sizeof e.subject, "web");
-    e.flags = flags;
-    shell_command(k->sh, 1, &e);
-    kit_pass(k, 100);
-    assert_int_equal(k->answer_rc, 0);
-    return kit_find(k, action);
-}
-
 /* An operator does not wait for a guest that hangs. */
 static void a_forced_stop_asks_no_guest(void **state)
 {
@@ -741,7 +719,7 @@ static void a_forced_stop_asks_no_guest(void **state)
 
         kit_add_vm(&k);
         kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-        r = stop_web(&k, force ? EVF_FORCE : 0, "stop");
+        r = kit_stop_web(&k, force ? EVF_FORCE : 0, "stop");
         assert_true((event_get(&r->param, "force") != NULL) == force);
         kit_close(&k);
     }
@@ -760,10 +738,10 @@ static void a_void_state_is_removed_by_the_next_start(void **state)
     r = kit_find(&k, "start");
     assert_null(event_get(&r->param, "state_file"));
     kit_end(&k, r, 0, "state: running\n");
-    r = stop_web(&k, EVF_SAVE, "save");
+    r = kit_stop_web(&k, EVF_SAVE, "save");
     snprintf(file, sizeof file, "%s", event_get(&r->param, "state_file"));
     kit_end(&k, r, 0, "state: absent\n");
-    assert_null(stop_web(&k, EVF_FORCE, "stop"));
+    assert_null(kit_stop_web(&k, EVF_FORCE, "stop"));
     assert_int_equal(kit_command(&k, EV_CMD_VM_START, "web", NULL, NULL), 0);
     assert_string_equal(event_get(&kit_find(&k, "start")->param, "state_file"), file);
     kit_close(&k);
@@ -780,7 +758,7 @@ static void a_save_whose_agent_was_killed_is_taken_up(void **state)
     (void)state;
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    r = stop_web(&k, EVF_SAVE, "save");
+    r = kit_stop_web(&k, EVF_SAVE, "save");
     snprintf(tag, sizeof tag, "%s", event_get(&r->param, "tag"));
     kit_end(&k, r, -1, "");
     r = kit_find(&k, "save");
@@ -802,7 +780,7 @@ static void a_save_that_was_called_off_is_not_taken_up(void **state)
     (void)state;
     kit_add_vm(&k);
     kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    r = stop_web(&k, EVF_SAVE, "save");
+    r = kit_stop_web(&k, EVF_SAVE, "save");
     k.sh->runs.first->cancelled = true;
     kit_end(&k, r, -1, "");
     assert_null(kit_find(&k, "save"));
@@ -843,7 +821,7 @@ static void a_start_knows_which_nodes_are_off(void **state)
 
         kit_add_vm(&k);
         kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-        assert_null(stop_web(&k, EVF_FORCE, "start"));
+        assert_null(kit_stop_web(&k, EVF_FORCE, "start"));
         kit_end(&k, kit_find(&k, "stop"), 0, "state: absent\n");
         k.sh->replica.st->node[2] =
             (struct node){.id = 2, .name = "other", .state = row[i].state, .fenced = row[i].fenced};
@@ -857,282 +835,6 @@ static void a_start_knows_which_nodes_are_off(void **state)
     }
 }
 
-/* The VM 'web' begins to move from this node to node 2. */
-static struct kit_run *begin_migration(struct kit *k)
-{
-    struct op *o;
-    struct job *j;
-
-    o = state_add_op(k->sh->replica.st, 9998, OP_LIVE);
-    j = state_add_job(k->sh->replica.st, 9999, JOB_MIGRATE);
-    if (o == NULL || j == NULL) {
-        fail_msg("no memory");
-        return NULL;
-    }
-    o->state = OPS_RUNNING;
-    snprintf(o->subject, sizeof o->subject, "web");
-    j->node = 1;
-    j->to = 2;
-    j->op = o->id;
-    j->session = k->sh->base.cfg.session;
-    j->timeout_ms = 60000;
-    snprintf(j->subject, sizeof j->subject, "web");
-    k->sh->replica.st->node[2].state = NODE_ONLINE;
-    state_vm(k->sh->replica.st, "web")->op = o->id;
-    state_vm(k->sh->replica.st, "web")->job = j->id;
-    jobs_start(&k->sh->jobs);
-    k->sh->replica.job_mark = 9999; /* once: its number is ahead of the journal */
-    return kit_find(k, "migrate_to");
-}
-
-/* The change would be lost if the source crashed during the migration. */
-static void a_virsh_change_is_noticed_although_a_migration_has_begun(void **state)
-{
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_add_node(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    look(&k, REV("1f"));
-    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
-    assert_non_null(begin_migration(&k));
-    look(&k, REV("20"));
-    assert_non_null(kit_find(&k, "disks"));
-    kit_close(&k);
-}
-
-static void a_migration_is_aborted_when_its_target_loses_an_uplink(void **unused)
-{
-    struct kit_run *r;
-    struct state *st;
-    struct vm *vm;
-    struct kit k;
-
-    (void)unused;
-    kit_add_vm(&k);
-    kit_add_node(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    r = begin_migration(&k);
-    st = k.sh->replica.st;
-    vm = st->vm[0];
-    free(vm->network);
-    vm->network = calloc(1, sizeof *vm->network);
-    vm->networks = 1;
-    text_copy(vm->network[0], NAME_SIZE, "bridge:br0");
-    st->node[2].state = NODE_ONLINE;
-    text_copy(st->node[2].uplinks.lost, UPLINKS_SIZE, "bridge:br0");
-    state_op(st, 9998)->flags = EVF_IGNORE_UPLINK;
-    jobs_cancel(&k.sh->jobs);
-    assert_false(r->cancelled);
-    state_op(st, 9998)->flags = 0;
-    jobs_cancel(&k.sh->jobs);
-    assert_true(r->cancelled);
-    kit_close(&k);
-}
-
-/* S6, L2: nobody waits for a live migration's time-out who cancels it, or when its target is lost. */
-static void migration_ends(bool cancelled)
-{
-    struct kit_run *r;
-    struct kit k;
-
-    kit_add_vm(&k);
-    kit_add_node(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    r = begin_migration(&k);
-    assert_string_equal(event_get(&r->param, "migrate_unsafe"), "1"); /* libvirt knows few shared volumes */
-    assert_int_equal(r->timeout_ms, 60000);                           /* a large VM takes long */
-    k.sh->replica.st->node[2].state = NODE_ONLINE;
-    jobs_cancel(&k.sh->jobs);
-    assert_false(r->cancelled);
-    state_op(k.sh->replica.st, 9998)->cancel = cancelled;
-    k.sh->replica.st->node[2].state = cancelled ? NODE_ONLINE : NODE_UNCLEAN;
-    jobs_cancel(&k.sh->jobs);
-    assert_true(r->cancelled);
-    kit_close(&k);
-}
-
-static void cancel_op_of_web(struct kit *k)
-{
-    struct event e;
-
-    event_init(&e, EV_CMD_OP_CANCEL);
-    e.id = state_vm(shell_state(k->sh), "web")->op;
-    shell_command(k->sh, 1, &e);
-    kit_pass(k, 100);
-    assert_int_equal(k->answer_rc, 0);
-}
-
-/* L2: the agent is interrupted, and the operation ends with what is there afterwards. */
-static void cancel_ends(struct kit *k, const char *action, const char *inventory, enum vm_wanted wanted)
-{
-    struct kit_run *r = kit_find(k, action);
-    uint64_t op = state_vm(shell_state(k->sh), "web")->op;
-
-    assert_false(r->cancelled);
-    cancel_op_of_web(k);
-    assert_true(r->cancelled);
-    kit_end(k, r, 1, "");
-    kit_end(k, kit_find(k, "inventory"), 0, inventory);
-    assert_int_equal(state_op(shell_state(k->sh), op)->state, OPS_CANCELLED);
-    assert_int_equal(state_vm(shell_state(k->sh), "web")->wanted, wanted);
-    kit_close(k);
-}
-
-static void run_web(struct kit *k)
-{
-    kit_add_vm(k);
-    kit_end(k, kit_find(k, "start"), 0, "state: running\n");
-}
-
-static void save_and_restore_web(struct kit *k)
-{
-    run_web(k);
-    kit_end(k, stop_web(k, EVF_SAVE, "save"), 0, "state: absent\n");
-    assert_int_equal(kit_command(k, EV_CMD_VM_START, "web", NULL, NULL), 0);
-}
-
-static void a_cancel_interrupts_start_stop_save_and_restore(void **state)
-{
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    cancel_ends(&k, "start", NOTHING, WANT_STOPPED);
-    run_web(&k);
-    (void)stop_web(&k, 0, "stop");
-    cancel_ends(&k, "stop", RUNS, WANT_RUNNING);
-    run_web(&k);
-    (void)stop_web(&k, EVF_SAVE, "save");
-    cancel_ends(&k, "save", RUNS, WANT_RUNNING);
-    save_and_restore_web(&k);
-    cancel_ends(&k, "restore", NOTHING, WANT_SAVED);
-}
-
-static void cancel_awaits(struct kit *k, const char *action)
-{
-    cancel_op_of_web(k);
-    assert_false(kit_find(k, action)->cancelled);
-    kit_close(k);
-}
-
-/* S7, C5 */
-static void a_cancel_awaits_what_cannot_be_undone(void **state)
-{
-    struct kit_run *r;
-    struct kit k;
-
-    (void)state;
-    run_web(&k);
-    (void)stop_web(&k, EVF_FORCE, "stop");
-    cancel_awaits(&k, "stop");
-
-    run_web(&k);
-    (void)stop_web(&k, 0, "stop");
-    state_op(k.sh->replica.st, k.answer_op)->recovery = true; /* no operator wanted it */
-    cancel_awaits(&k, "stop");
-
-    save_and_restore_web(&k);
-    state_vm(k.sh->replica.st, "web")->saved.tag = 0; /* the save's result was lost with its node */
-    cancel_awaits(&k, "restore");
-
-    run_web(&k);
-    kit_add_node(&k);
-    r = begin_migration(&k);
-    progress_record_migration_step(&k.sh->progress, 9998, "the rest follows (post-copy): it is busy");
-    state_op(k.sh->replica.st, 9998)->cancel = true;
-    jobs_cancel(&k.sh->jobs);
-    assert_false(r->cancelled);
-    k.sh->replica.st->node[2].state = NODE_UNCLEAN;
-    jobs_cancel(&k.sh->jobs);
-    assert_true(r->cancelled);
-    kit_close(&k);
-}
-
-/* L2: an agent that repeats its figures makes no progress. */
-static void only_new_figures_are_progress(void **state)
-{
-    static const char line[] = "progress: 0.57 remaining=43 total=100";
-    struct kit_run *r;
-    struct kit k;
-    int64_t first;
-
-    (void)state;
-    run_web(&k);
-    r = stop_web(&k, EVF_SAVE, "save");
-    assert_int_equal(shell_progress_time(k.sh, k.answer_op), 0);
-    shell_run_line(k.sh, r->id, line);
-    first = shell_progress_time(k.sh, k.answer_op);
-    assert_int_equal(first, k.now);
-    kit_pass(&k, 1000);
-    shell_run_line(k.sh, r->id, line);
-    kit_pass(&k, 1000);
-    assert_int_equal(shell_progress_time(k.sh, k.answer_op), first);
-    shell_run_line(k.sh, r->id, "progress: 0.57 remaining=42 total=100");
-    assert_int_equal(shell_progress_time(k.sh, k.answer_op), k.now);
-    kit_close(&k);
-}
-
-/* Whoever has set a migration_uri gets just that; else the agent hears where the target is. */
-static void a_migration_knows_its_way(void **state)
-{
-    (void)state;
-    for (int own = 0; own < 2; own++) {
-        struct kit_run *r;
-        struct kit k;
-
-        kit_add_vm(&k);
-        kit_add_node(&k);
-        kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-        k.sh->base.cfg.migration_uri = own ? "test://%s/" : "";
-        snprintf(k.sh->replica.st->node[2].address, ADDRESS_SIZE, "10.0.0.2,10.1.0.2");
-        r = begin_migration(&k);
-        assert_string_equal(event_get(&r->param, own ? "migration_uri" : "node_addresses"),
-                            own ? "test://%s/" : "10.0.0.2,10.1.0.2");
-        assert_null(event_get(&r->param, own ? "node_addresses" : "migration_uri"));
-        kit_close(&k);
-    }
-}
-
-static void end_route_test(struct kit *k, unsigned after_ms, int code, const char *output)
-{
-    kit_pass(k, after_ms - 1000);
-    assert_null(kit_find(k, "test-route"));
-    kit_pass(k, 1500);
-    assert_non_null(kit_find(k, "test-route"));
-    kit_end(k, kit_find(k, "test-route"), code, output);
-    kit_pass(k, 100);
-}
-
-static void a_route_closes_after_two_failed_tests_and_opens_after_one_success(void **state)
-{
-    const struct routes *routes;
-    struct kit k;
-
-    (void)state;
-    kit_open(&k);
-    kit_add_node(&k);
-    k.sh->base.cfg.migration_uri = "";
-    k.sh->replica.st->node[2].state = NODE_ONLINE;
-    routes = &k.sh->replica.st->node[1].routes;
-    end_route_test(&k, 30000, 1, "no_route: refused\n");
-    assert_int_equal(routes->closed, 0);
-    end_route_test(&k, 5000, 1, "no_route: refused\n");
-    assert_int_equal(routes->closed, NODE_BIT(2));
-    assert_string_equal(routes->why, "refused");
-    end_route_test(&k, 5000, 0, "");
-    assert_int_equal(routes->closed, 0);
-    kit_close(&k);
-}
-
-static void a_migration_that_is_in_vain_ends(void **state)
-{
-    (void)state;
-    migration_ends(true);
-    migration_ends(false);
-}
-
 /* C3: its node was lost for a moment, and its job with it. The agent waits for its turn, without a lock that
  * an inventory would see, and will launch the VM all the same. */
 static void an_agent_without_a_job_is_minded(void **state)
@@ -1143,7 +845,7 @@ static void an_agent_without_a_job_is_minded(void **state)
 
     (void)state;
     kit_add_vm(&k);
-    vm = state_vm(k.sh->replica.st, "web");
+    vm = kit_web(&k);
     state_remove_job(k.sh->replica.st, state_job(k.sh->replica.st, vm->job));
     vm->job = 0;
     vm->wait = true; /* delays the next job */
@@ -1161,7 +863,6 @@ static void an_agent_without_a_job_is_minded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_migration_is_aborted_when_its_target_loses_an_uplink),
         cmocka_unit_test(a_job_runs_once_and_its_state_line_counts),
         cmocka_unit_test(a_volume_is_made_once),
         cmocka_unit_test(a_volume_start_holds_late_arrivals),
@@ -1183,7 +884,6 @@ int main(void)
         cmocka_unit_test(what_a_migration_has_brought_is_told),
         cmocka_unit_test(a_definition_follows_its_disks),
         cmocka_unit_test(an_earlier_comparison_does_not_undo_the_report_of_a_job),
-        cmocka_unit_test(a_virsh_change_is_noticed_although_a_migration_has_begun),
         cmocka_unit_test(addresses_keep_the_resources_and_wait_for_jobs),
         cmocka_unit_test(garbage_is_no_definition),
         cmocka_unit_test(a_fence_agent_is_told_its_target),
@@ -1197,12 +897,6 @@ int main(void)
         cmocka_unit_test(a_save_whose_agent_was_killed_is_taken_up),
         cmocka_unit_test(a_save_that_was_called_off_is_not_taken_up),
         cmocka_unit_test(a_start_knows_which_nodes_are_off),
-        cmocka_unit_test(a_migration_that_is_in_vain_ends),
-        cmocka_unit_test(a_cancel_interrupts_start_stop_save_and_restore),
-        cmocka_unit_test(a_cancel_awaits_what_cannot_be_undone),
-        cmocka_unit_test(only_new_figures_are_progress),
-        cmocka_unit_test(a_migration_knows_its_way),
-        cmocka_unit_test(a_route_closes_after_two_failed_tests_and_opens_after_one_success),
         cmocka_unit_test(an_agent_without_a_job_is_minded),
     };
 

@@ -141,7 +141,7 @@ static void a_locked_image_is_polled_without_journal_writes_until_the_vm_can_sta
 
     (void)state;
     kit_add_vm(&k);
-    state_vm(k.sh->replica.st, "web")->conflicts = 8; /* the next pause is a minute */
+    kit_web(&k)->conflicts = 8; /* the next pause is a minute */
     kit_end(&k, kit_find(&k, "start"), 1, "conflict: image-lock /d.img\n");
     kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
     index = shell_state(k.sh)->index;

@@ -431,18 +431,21 @@ static bool op_terminates_qemu_without_force(const struct op *o)
                               : o->kind == OP_SAVE || op_row(o->kind)->restarts || op_row(o->kind)->moves;
 }
 
+bool images_job_ends_qemu(const struct vm *vm, enum job_kind kind, uint32_t node)
+{
+    return (kind == JOB_STOP || kind == JOB_SAVE || kind == JOB_MIGRATE) && vm->claims > 0 &&
+           vm->claim[0].node == node && !vm->claim[0].half;
+}
+
 bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
                                         uint32_t node)
 {
     const struct op *o = state_op(s, vm->op);
 
-    if (kind != JOB_STOP && kind != JOB_SAVE && kind != JOB_MIGRATE) {
+    if (!images_job_ends_qemu(vm, kind, node)) {
         return false;
     }
     if (o == NULL || !(op_terminates_qemu_without_force(o) || o->kind == OP_STORAGE)) {
-        return false;
-    }
-    if (vm->claims == 0 || vm->claim[0].node != node || vm->claim[0].half) {
         return false;
     }
     if (vm->claims != 1 && kind == JOB_STOP) {

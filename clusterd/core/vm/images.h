@@ -52,6 +52,8 @@ int images_check_job_keeps_last_copy(struct apply *a, const struct vm *vm, enum 
 /* Handles a finished job of the VM. Returns true if the agent refused the job because an image file is
  * outdated or deleted, and the operation has therefore failed. */
 bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *j);
+/* Whether the job, if it succeeds, ends the QEMU process in which the VM runs on that node. */
+bool images_job_ends_qemu(const struct vm *vm, enum job_kind kind, uint32_t node);
 /* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
 bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
                                         uint32_t node);

@@ -595,11 +595,10 @@ static bool list_images_to_check(const struct jobs *js, struct run *r, const str
     bool confirmed =
         o != NULL && (o->kind == OP_START || o->kind == OP_DISK_CHANGE) && (o->phase & START_CONFIRMED) != 0;
     bool asked = o != NULL && !o->recovery && o->parent == 0;
-    bool stops = (r->job.kind == JOB_STOP || r->job.kind == JOB_SAVE || r->job.kind == JOB_MIGRATE) &&
-                 vm->claims > 0 && vm->claim[0].node == self && !vm->claim[0].half &&
-                 (vm_nodes_with_volumes_online(st, vm) & NODE_BIT(self)) != 0;
+    bool ends_qemu = images_job_ends_qemu(vm, r->job.kind, self) &&
+                     (vm_nodes_with_volumes_online(st, vm) & NODE_BIT(self)) != 0;
 
-    if (!starts && !stops) {
+    if (!starts && !ends_qemu) {
         return false;
     }
     images_list_recorded_files(vm, b);
