@@ -15,6 +15,7 @@
 #include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
+#include "core/vm/images.h"
 #include "core/volume/storage_driver.h"
 #include "core/volume/volume_identity.h"
 
@@ -131,6 +132,10 @@ static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
         (void)reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be migrated to an external host",
                      vm->name, vm_state_text(a->s, vm));
         advise(a, "start the VM first: clusterctl vm start %s", vm->name);
+        return RC_REFUSED;
+    }
+    /* D11: a host that shares the volume would open the image by its path. */
+    if (!LEGACY_BELOW(a->s, 11) && last_copy_reject_if_held_by_vm(a, vm) != 0) {
         return RC_REFUSED;
     }
     if (vm->fixed[0] != '\0') {

@@ -433,8 +433,8 @@ static bool op_terminates_qemu_without_force(const struct op *o)
 
 bool images_job_ends_qemu(const struct vm *vm, enum job_kind kind, uint32_t node)
 {
-    return (kind == JOB_STOP || kind == JOB_SAVE || kind == JOB_MIGRATE) && vm->claims > 0 &&
-           vm->claim[0].node == node && !vm->claim[0].half;
+    return (kind == JOB_STOP || kind == JOB_SAVE || kind == JOB_MIGRATE || kind == JOB_HAND_OVER) &&
+           vm->claims > 0 && vm->claim[0].node == node && !vm->claim[0].half;
 }
 
 bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
