@@ -69,7 +69,7 @@ PARTS = [
     ("cockpit", 3, [*LAB, "tests/cockpit", "tests/cli", *with_imports("tests/cockpit/t_console.py", LAB_MODULES)],
      "tests/cockpit/run"),
     ("tour", 3, [*LAB, *with_imports("tests/lab/tour", LAB_MODULES)],
-     "tests/lab/tour && tests/lab/tour --full; status=$?; tests/lab/lab down; exit $status"),
+     "export LAB_TIMED=1; tests/lab/tour && tests/lab/tour --full; status=$?; tests/lab/lab down; exit $status"),
     ("package", 12, [*HOSTS, "NEWS", "tests/packaging"], "tests/packaging/build"),
     ("hosts", 15, HOSTS, "tests/hosts/run"),
     ("hosts-machines", 120, HOSTS, "tests/hosts/run --machines"),
