@@ -28,6 +28,8 @@
  * only one. */
 #define QUERY_ATTEMPTS 4
 
+#define LEAVE_GUARD_LEVEL 11 /* from this level, a VM with the last copy of an image cannot leave */
+
 /* Bits of op->phase. */
 #define RELEASED 1u /* the external host has resumed the VM */
 #define DELETED  2u /* deleting the old files was attempted; the operation can end even if some remain */
@@ -135,7 +137,7 @@ static int check_vm_can_leave_cluster(struct apply *a, const struct vm *vm)
         return RC_REFUSED;
     }
     /* D11: a host that shares the volume would open the image by its path. */
-    if (!LEGACY_BELOW(a->s, 11) && last_copy_reject_if_held_by_vm(a, vm) != 0) {
+    if (a->s->level >= LEAVE_GUARD_LEVEL && last_copy_reject_if_held_by_vm(a, vm) != 0) {
         return RC_REFUSED;
     }
     if (vm->fixed[0] != '\0') {
