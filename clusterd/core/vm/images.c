@@ -437,7 +437,7 @@ bool images_job_ends_qemu(const struct vm *vm, enum job_kind kind, uint32_t node
            vm->claims > 0 && vm->claim[0].node == node && !vm->claim[0].half;
 }
 
-bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
+static bool job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
                                         uint32_t node)
 {
     const struct op *o = state_op(s, vm->op);
@@ -454,11 +454,16 @@ bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *
     return vm->claim[0].obs != OBS_INCOMING;
 }
 
+/* A migration to an external host needs the guard too, but op/leave.c handles its command and result (H1). */
+bool images_job_needs_guard(const struct state *s, const struct vm *vm, enum job_kind kind, uint32_t node)
+{
+    return kind == JOB_HAND_OVER || job_could_destroy_last_copy(s, vm, kind, node);
+}
+
 int images_check_job_keeps_last_copy(struct apply *a, const struct vm *vm, enum job_kind kind)
 {
-    return images_job_could_destroy_last_copy(a->s, vm, kind, a->e->node)
-               ? last_copy_reject_if_held_by_vm(a, vm)
-               : 0;
+    return job_could_destroy_last_copy(a->s, vm, kind, a->e->node) ? last_copy_reject_if_held_by_vm(a, vm)
+                                                                   : 0;
 }
 
 bool decide_to_protect_last_image_copy(struct decide *d, const struct vm *vm, const struct op *o)
@@ -530,7 +535,7 @@ bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *
     if (job_launches_vm(j->kind)) {
         return handle_launch_result(a, vm, o);
     }
-    if (a->e->num == 0 || o == NULL || !images_job_could_destroy_last_copy(a->s, vm, j->kind, j->node) ||
+    if (a->e->num == 0 || o == NULL || !job_could_destroy_last_copy(a->s, vm, j->kind, j->node) ||
         vm->claims != 1 || !last_copy_describe_data_loss_risk(a->s, vm, why, hint)) {
         return false;
     }

@@ -54,9 +54,8 @@ int images_check_job_keeps_last_copy(struct apply *a, const struct vm *vm, enum 
 bool images_handle_job_result(struct apply *a, struct vm *vm, const struct job *j);
 /* Whether the job, if it succeeds, ends the QEMU process in which the VM runs on that node. */
 bool images_job_ends_qemu(const struct vm *vm, enum job_kind kind, uint32_t node);
-/* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
-bool images_job_could_destroy_last_copy(const struct state *s, const struct vm *vm, enum job_kind kind,
-                                        uint32_t node);
+/* Whether the agent must leave the VM running if one of its images has been deleted or replaced (D11). */
+bool images_job_needs_guard(const struct state *s, const struct vm *vm, enum job_kind kind, uint32_t node);
 /* These derive vm->has_backing_files and vm->directories. */
 bool images_record_has_backing_files(const struct vm *vm);
 uint64_t images_directory_filter(const struct vm *vm);

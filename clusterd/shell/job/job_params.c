@@ -609,8 +609,7 @@ static bool list_images_to_check(const struct jobs *js, struct run *r, const str
                    : vm->images.record == NULL ? "first"
                                                : "start");
         params_put(param, VM_PARAM(images_sealed), "%d", vm->images.sealed && vm->images.launches == 1);
-    } else if (r->job.kind == JOB_HAND_OVER || /* the core checks its command instead (op/leave.c) */
-               images_job_could_destroy_last_copy(st, vm, r->job.kind, self)) {
+    } else if (images_job_needs_guard(st, vm, r->job.kind, self)) {
         params_put(param, VM_PARAM(image_check), "guard");
     }
     return starts || vm->images.learned;
