@@ -139,11 +139,9 @@ static int print_all_vms(void)
 
 static int run_details_action(struct action *a)
 {
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    int rc = bounded_ask(print_all_vms, ocf_left_ms() - SPARE_MS, &b);
+    int rc = bounded_print(print_all_vms, ocf_left_ms() - SPARE_MS);
 
     (void)a;
-    ocf_pass_on(&b);
     return rc <= OCF_SUCCESS ? OCF_SUCCESS
                              : ocf_fail(rc, "cannot read the definitions in '%s'", ocf_get("paths"));
 }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/ocf.h"
+#include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/file_io.h"
 #include "common/units.h"
@@ -287,4 +288,13 @@ int bounded_ask(int (*fn)(void), long ms, struct buf *out)
     struct bounded_child c;
 
     return bounded_begin(&c, fn, ms) ? bounded_end(&c, out) : -1;
+}
+
+int bounded_print(int (*fn)(void), long ms)
+{
+    CLEANUP(buf_fini) struct buf output = BUF_INIT;
+    const int rc = bounded_ask(fn, ms, &output);
+
+    ocf_pass_on(&output);
+    return rc;
 }

@@ -480,11 +480,8 @@ static int probe_all_applications(void)
 
 static int run_application_checks(struct action *a)
 {
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-
     (void)a;
-    (void)bounded_ask(probe_all_applications, ocf_left_ms() - SPARE_MS, &b);
-    ocf_pass_on(&b);
+    (void)bounded_print(probe_all_applications, ocf_left_ms() - SPARE_MS);
     return OCF_SUCCESS;
 }
 

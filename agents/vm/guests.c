@@ -170,11 +170,9 @@ static int ping_all_guests(void)
 
 static int run_ping_guests_action(struct action *a)
 {
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    int rc = bounded_ask(ping_all_guests, ocf_left_ms() - SPARE_MS, &b);
+    int rc = bounded_print(ping_all_guests, ocf_left_ms() - SPARE_MS);
 
     (void)a;
-    ocf_pass_on(&b);
     return rc == OCF_SUCCESS || rc < 0
                ? OCF_SUCCESS
                : ocf_fail(OCF_ERR_GENERIC,

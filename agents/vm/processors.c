@@ -223,11 +223,9 @@ static int print_host_and_vm_cpu_report(void)
 
 static int run_report_cpus_action(struct action *a)
 {
-    CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    int rc = bounded_ask(print_host_and_vm_cpu_report, ocf_left_ms() - SPARE_MS, &b);
+    int rc = bounded_print(print_host_and_vm_cpu_report, ocf_left_ms() - SPARE_MS);
 
     (void)a;
-    ocf_pass_on(&b);
     if (rc >= 0) {
         return rc; /* a child that failed has printed its own reason */
     }
