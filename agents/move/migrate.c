@@ -115,7 +115,6 @@ static void describe_failure(enum job_end end, const char *faults, long long rem
                        m.c.why, vm.name, vm.name, target);
     } else {
         (void)snprintf(what, FAILURE_SIZE, "failed: %s", m.c.why);
-        vm_recheck_blockers_after_failed_move(m.dom, m.c.why);
     }
 }
 
@@ -135,6 +134,7 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
         copying_describe_network_faults(&m.c, faults, sizeof faults);
     }
     describe_failure(end, faults, remaining, target, what);
+    vm_recheck_blockers_after_failed_move(m.dom, m.c.why);
     if (end == JOB_TIMED_OUT || end == JOB_CANCELLED) {
         pace_say_tried(&m.c.steer.pace, m.c.link_rate, method_compresses_all_pages(m.c.method));
     }
