@@ -19,8 +19,8 @@ enum {
 static const char lost_image_cause[] = IMAGE_LOST_REASON "; ";
 
 static struct bounded_child watcher;
-static bool is_watching;
-/* Empty until an image is lost. The agent, the watcher and the action's process share this memory. */
+/* Null without a watcher, and empty until an image is lost. The agent, the watcher and the action's process
+ * share this memory. */
 static char *cause;
 
 static bool any_path_has_other_file(const struct image_set *files)
@@ -68,17 +68,18 @@ void image_watch_begin(void)
         return;
     }
     cause = mmap(nullptr, sizeof lost_image_cause, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    is_watching = cause != MAP_FAILED && bounded_begin(&watcher, watch_in_child, 0);
-    if (is_watching) {
-        ocf_set_reason_prefix(cause);
+    if (cause == MAP_FAILED || !bounded_begin(&watcher, watch_in_child, 0)) {
+        cause = nullptr;
+        return;
     }
+    ocf_set_reason_prefix(cause);
 }
 
 void image_watch_end(int rc)
 {
     CLEANUP(buf_fini) struct buf record = BUF_INIT;
 
-    if (!is_watching) {
+    if (cause == nullptr) {
         return;
     }
     (void)bounded_end(&watcher, &record);

@@ -8,9 +8,6 @@
 #ifndef CLUSTERD_AGENTS_IMAGES_H
 #define CLUSTERD_AGENTS_IMAGES_H
 
-#define IMAGE_LOST_REASON                                                                                    \
-    "a disk image was deleted or replaced, and only the running VM still has its data (D11)"
-
 /* Before a start, fails if an image might not hold the VM's latest data, because it was replaced or
  * modified, or has a newer overlay (D10) or a marker (image_marks.h). Returns an OCF code. */
 int images_check_before_vm_start(void);

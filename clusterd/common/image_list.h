@@ -20,6 +20,8 @@
 #define IMAGE_SURVEY_MAX                                                                                     \
     (128 * 1024)            /* bytes of other VMs' disks that the agent reports as having backing files */
 #define IMAGE_RULE " (D10)" /* ends the error of a start that was refused for outdated images */
+#define IMAGE_LOST_REASON                                                                                    \
+    "a disk image was deleted or replaced, and only the running VM still has its data (D11)"
 /* Suffix of the marker file that exists while a backup or replication has the image open. */
 #define IMAGE_OPEN_MARK ".clusterd-open"
 

@@ -1,4 +1,5 @@
 /* drain_vm.c - decides how one VM leaves a draining node (REQ-F5). */
+#include "common/image_list.h"
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/guest/hook.h"
@@ -262,7 +263,7 @@ const char *why_vm_cannot_leave_node(const struct decide *d, const struct vm *vm
     bool failed = vm->error[0] != '\0'; /* a cancelled migration leaves no error */
 
     if (vm_holds_last_copy_of_image(d->s, vm, NULL)) {
-        return "a disk image was deleted or replaced, and only the running VM still has its data (D11)";
+        return IMAGE_LOST_REASON;
     }
     if (vm_is_frozen(vm)) {
         return condition_text(vm->condition);
