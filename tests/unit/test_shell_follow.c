@@ -20,7 +20,7 @@ static void a_backing_file_counts_as_a_disk(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
     assert_string_equal(kit_web(&k)->xml, "<new/>");
     assert_int_equal(kit_web(&k)->disks, 2);
@@ -35,12 +35,12 @@ static void an_outdated_disk_check_is_ignored(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL), 0);
     kit_web(&k)->claim[0].index = k.sh->replica.applied;
     kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
     assert_string_equal(kit_web(&k)->xml, "<domain/>");
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, MOVED); /* the check was repeated */
     assert_string_equal(kit_web(&k)->xml, "<new/>");
     kit_close(&k);
@@ -53,7 +53,7 @@ static void a_character_may_span_two_lines_of_xml(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "image: " BASE "\nxml: <a>+%C3\nxml: %A4</a>\ndisks: 10 bytes\n");
     assert_string_equal(kit_web(&k)->xml, "<a>+\xc3\xa4</a>");
     kit_close(&k);
@@ -68,15 +68,14 @@ static void the_whole_definition_follows(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     assert_string_equal(event_get(&kit_find(&k, "disks")->param, "whole"), "1");
     (void)snprintf(output, sizeof output, "%sdisks: as defined\n", stuck);
     kit_end(&k, kit_find(&k, "disks"), 0, output);
     assert_string_equal(kit_web(&k)->restart, "it has a host device");
     assert_true(kit_web(&k)->stuck_live);
     assert_string_equal(kit_web(&k)->xml, "<domain/>");
-    kit_end(&k, kit_begin_inventory(&k), 0,
-            "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=20\nend 1\n");
+    kit_take_inventory(&k, "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=20\nend 1\n");
     kit_end(&k, kit_find(&k, "disks"), 0,
             "image: /var/lib/clusterd/volumes/v/new.img\nmemory_mib: 300\ncpus: 3\nnetwork: bridge:br1\n"
             "xml: <new/>\ndisks: 6 bytes\n");
@@ -98,16 +97,16 @@ static void a_running_blocker_comes_and_goes(void **state)
     (void)state;
     kit_run_vm(&k);
     for (int i = 0; i < 2; i++) { /* the second check confirms that the state has it */
-        kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+        kit_take_inventory(&k, REV("1f"));
         kit_end(&k, kit_find(&k, "disks"), 0, blocked);
         assert_string_equal(kit_web(&k)->fixed, "nvme");
     }
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     assert_null(kit_find(&k, "disks"));
-    kit_end(&k, kit_begin_inventory(&k), 0, changed);
+    kit_take_inventory(&k, changed);
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\nagain: QEMU is busy\n");
     assert_string_equal(kit_web(&k)->fixed, "nvme");
-    kit_end(&k, kit_begin_inventory(&k), 0, changed);
+    kit_take_inventory(&k, changed);
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
     assert_string_equal(kit_web(&k)->fixed, "");
     kit_close(&k);
@@ -119,11 +118,11 @@ static void a_block_job_is_reported_but_is_not_a_blocker(void **state)
 
     (void)state;
     kit_run_vm(&k);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\ndisk_job: copy:vda\n");
     assert_string_equal(kit_web(&k)->disk_job, "copy:vda");
     assert_string_equal(kit_web(&k)->fixed, "");
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
     assert_string_equal(kit_web(&k)->disk_job, "");
     kit_close(&k);
@@ -140,14 +139,14 @@ static void a_disk_move_during_a_level_change_is_noticed(void **state)
     (void)state;
     kit_run_vm(&k);
     k.sh->replica.st->level = 10;
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
     k.sh->replica.st->level = 11;
     hash = kit_web(&k)->xml_hash.lo;
     (void)snprintf(changed, sizeof changed,
                    "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=%llx\nend 1\n",
                    (unsigned long long)(((0x1f ^ hash) - 1) ^ hash));
-    kit_end(&k, kit_begin_inventory(&k), 0, changed);
+    kit_take_inventory(&k, changed);
     assert_non_null(kit_find(&k, "disks"));
     kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
     assert_string_equal(kit_web(&k)->xml, "<new/>");
@@ -175,14 +174,13 @@ static void the_next_definition_follows_too(void **state)
                                  "disk", "/var/lib/clusterd/volumes/v/d.img", "was", hash, "left", "memory",
                                  NULL),
                      0);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, both);
     assert_string_equal(kit_web(&k)->xml, "<d2/>");
     assert_string_equal(kit_web(&k)->next->xml, "<n2/>");
     assert_true(hash_eq(kit_web(&k)->next->based_on, kit_web(&k)->xml_hash));
     assert_string_equal(kit_web(&k)->next->left, "memory");
-    kit_end(&k, kit_begin_inventory(&k), 0,
-            "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=20\nend 1\n");
+    kit_take_inventory(&k, "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=20\nend 1\n");
     kit_end(&k, kit_find(&k, "disks"), 0, done);
     assert_string_equal(kit_web(&k)->xml, "<n2/>");
     assert_null(kit_web(&k)->next);
@@ -203,7 +201,7 @@ static void an_edit_during_a_comparison_is_kept(void **state)
     (void)state;
     kit_run_vm(&k);
     hash_hex(kit_web(&k)->xml_hash, hash);
-    kit_end(&k, kit_begin_inventory(&k), 0, REV("1f"));
+    kit_take_inventory(&k, REV("1f"));
     assert_int_equal(kit_command(&k, EV_CMD_VM_EDIT, "web", "<n1/>", "uuid", UUID, "memory_mib", "128",
                                  "disk", "/var/lib/clusterd/volumes/v/d.img", "was", hash, "left", "memory",
                                  NULL),
@@ -212,6 +210,112 @@ static void an_edit_during_a_comparison_is_kept(void **state)
     assert_string_equal(kit_web(&k)->next->left, "memory");
     assert_true(vm_next_counts(kit_web(&k)));
     assert_non_null(kit_find(&k, "disks"));
+    kit_close(&k);
+}
+
+#define PIVOTED                                                                                              \
+    "moved: vda: /v/a -> /v/b%%\nimage: /v/b%%\nimage: /v/a\nxml: <dom\nxml: ain>%0A%25</domain>\ndisks: "   \
+    "19 bytes\n"
+
+/* A cold start from the image of before a snapshot would lose what was written since. */
+static void a_definition_follows_its_disks(void **state)
+{
+    const struct vm *vm;
+    struct kit k;
+
+    (void)state;
+    kit_run_vm(&k);
+    kit_take_inventory(&k, RUNS); /* no word of it: an agent that does not know */
+    assert_null(kit_find(&k, "disks"));
+    kit_take_inventory(&k, REV("1f"));
+    kit_end(&k, kit_find(&k, "disks"), 1, "");
+    kit_take_inventory(&k, REV("1f")); /* it failed: once more */
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
+    kit_take_inventory(&k, REV("1f"));
+    assert_null(kit_find(&k, "disks"));
+    kit_take_inventory(&k, REV("20"));
+    kit_take_inventory(&k, REV("20"));
+    kit_end(&k, kit_find(&k, "disks"), 0, PIVOTED);
+    assert_null(kit_find(&k, "disks")); /* one at a time */
+    vm = state_vm(shell_state(k.sh), "web");
+    assert_string_equal(vm->xml, "<domain>\n%</domain>");
+    assert_int_equal(vm->disks, 2);
+    assert_string_equal(vm->disk[0], "/v/b%%");
+    kit_take_inventory(&k, REV("20"));
+    assert_null(kit_find(&k, "disks"));
+    /* What ends it tells as well, before its end is known and the VM may start anew. */
+    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
+    kit_end(&k, kit_find(&k, "stop"), 0, "image: /v/c\nxml: <c/>\ndisks: 4 bytes\nstate: absent\n");
+    kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
+    vm = state_vm(shell_state(k.sh), "web");
+    assert_int_equal(vm->claims, 0);
+    assert_string_equal(vm->xml, "<c/>");
+    kit_close(&k);
+}
+
+/* S6: the job's report is not in the state yet, because this node cannot reach the coordinator. */
+static void an_earlier_comparison_does_not_undo_the_report_of_a_job(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_run_vm(&k);
+    kit_take_inventory(&k, REV("1f"));
+    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
+    k.sh->replica.coordinator = 0;
+    kit_end(&k, kit_find(&k, "stop"), 1, "image: /v/c\nxml: <c/>\ndisks: 4 bytes\nstate: running\n");
+    assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<domain/>");
+    kit_end(&k, kit_find(&k, "disks"), 0, PIVOTED);
+    k.sh->replica.coordinator = 1;
+    kit_pass(&k, 100);
+    assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<c/>");
+    assert_non_null(kit_find(&k, "disks"));
+    kit_close(&k);
+}
+
+/* The agent repeats the disks that it was given, which a job may be moving (S6). */
+static void addresses_keep_the_resources_and_wait_for_jobs(void **state)
+{
+    const struct vm *vm;
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    kit_end(&k, kit_find(&k, "start"), 0, PIVOTED "state: running\n");
+    vm = state_vm(shell_state(k.sh), "web");
+    kit_take_inventory(&k, REV("1f"));
+    kit_end(&k, kit_find(&k, "disks"), 0, "assigned: yes\nxml: <a/>\ndisks: 4 bytes\n");
+    assert_string_equal(vm->xml, "<a/>");
+    assert_int_equal(vm->disks, 2);
+    kit_take_inventory(&k, REV("20"));
+    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
+    kit_end(&k, kit_find(&k, "disks"), 0, "assigned: yes\nxml: <b/>\ndisks: 4 bytes\n");
+    assert_string_equal(vm->xml, "<a/>");
+    kit_close(&k);
+}
+
+static void garbage_is_no_definition(void **state)
+{
+    static const char *const bad[] = {"image: /v/b\nxml: <a>%0</a>\ndisks: 9 bytes\n",
+                                      "image: /v/b\nxml: %00\ndisks: 1 bytes\n",
+                                      "xml: <a/>\ndisks: 4 bytes\n",
+                                      "image: /v/b\nxml: <a/>\n",
+                                      "image: /v/b\nxml: <a/>\ndisks: 5 bytes\n",
+                                      "image: /v/b\ndisks: 5 bytes\n",
+                                      "nothing"};
+    struct kit k;
+
+    (void)state;
+    kit_run_vm(&k);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        char rev[] = REV("a0");
+
+        *strstr(rev, "a0") = (char)('1' + (char)i);
+        kit_take_inventory(&k, rev);
+        assert_non_null(kit_find(&k, "disks"));
+        kit_end(&k, kit_find(&k, "disks"), 0, bad[i]);
+        assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<domain/>");
+    }
     kit_close(&k);
 }
 
@@ -227,6 +331,10 @@ int main(void)
         cmocka_unit_test(a_disk_move_during_a_level_change_is_noticed),
         cmocka_unit_test(the_next_definition_follows_too),
         cmocka_unit_test(an_edit_during_a_comparison_is_kept),
+        cmocka_unit_test(a_definition_follows_its_disks),
+        cmocka_unit_test(an_earlier_comparison_does_not_undo_the_report_of_a_job),
+        cmocka_unit_test(addresses_keep_the_resources_and_wait_for_jobs),
+        cmocka_unit_test(garbage_is_no_definition),
     };
 
     return cmocka_run_group_tests_name("shell_follow", tests, NULL, NULL);

@@ -13,9 +13,6 @@
 #include "shell/run/agent_output.h"
 #include "tests/unit/shell_kit.h"
 
-/* ---------------------------------------------------------------------------------------------------- jobs
- */
-
 static enum obs_state claimed(const struct kit *k)
 {
     const struct vm *vm = state_vm(shell_state(k->sh), "web");
@@ -112,45 +109,6 @@ static void a_fence_agent_says_that_it_is_off(void **state)
     kit_close(&k);
 }
 
-/* What is there without its storage is a folder of the host: only a volume's first start may begin on such a
- * one. */
-static void a_volume_is_made_once(void **state)
-{
-    struct kit k;
-    struct kit_run *r;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    state_volume(k.sh->replica.st, "v")->online = 0; /* as after a boot */
-    assert_int_equal(kit_command(&k, EV_CMD_OPTION_SET, "", NULL, "starts_per_node", "9", NULL), 0);
-    r = kit_find(&k, "start");
-    assert_string_equal(r->agent, "SharedVolume");
-    assert_string_equal(event_get(&r->param, "known"), "1");
-    kit_close(&k);
-}
-
-/* D9: a migration from node 2 is unresolved, and may still deliver the VM here. */
-static void a_volume_start_holds_late_arrivals(void **state)
-{
-    struct kit k;
-    struct volume *v;
-
-    (void)state;
-    for (uint32_t from = 0; from <= 2; from += 2) {
-        struct params param = {0};
-
-        kit_add_vm(&k);
-        v = state_volume(k.sh->replica.st, "v");
-        v->id.has_nonce = true;
-        kit_web(&k)->claim[0].from = from;
-        volume_checks_put_params(k.sh->volumes.checks, v, NULL, &param);
-        assert_int_equal(params_has(&param, "hold_arrivals"), from != 0);
-        params_fini(&param);
-        kit_close(&k);
-    }
-}
-
 /* Compares the pairs of e with "key=value key=value ", and empties e. */
 static void expect_pairs(struct event *e, const char *expected)
 {
@@ -181,98 +139,6 @@ static void the_table_selects_results_for_the_journal(void **state)
     assert_int_equal(line_copy_result_to_event("image: /a", 9, TO_DEFINITION, &e), 0);
     assert_int_equal(line_copy_result_to_event("begun: no", 9, TO_DEFINITION, &e), 0);
     expect_pairs(&e, "disk=/a ");
-}
-
-static const struct volume *volume(const struct kit *k)
-{
-    return state_volume(shell_state(k->sh), "v");
-}
-
-static void a_volume_that_has_died_is_started_anew(void **state)
-{
-    struct kit_run *r;
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    kit_pass(&k, 90000);
-    r = kit_find(&k, "monitor");
-    assert_string_equal(r->agent, "SharedVolume");
-    assert_null(event_get(&r->param, "source"));
-    kit_pass(&k, 90000);
-    r->over = true;
-    assert_null(kit_find(&k, "monitor")); /* never two at once */
-    kit_end(&k, r, 1, "");
-    assert_int_equal(volume(&k)->online, 1); /* once is nothing yet */
-    kit_end(&k, kit_find(&k, "monitor"), 1, "");
-    assert_int_equal(volume(&k)->online, 0);
-    r = kit_find(&k, "start");
-    assert_string_equal(event_get(&r->param, "source"), "/s");
-    kit_end(&k, r, 0, "");
-    assert_int_equal(volume(&k)->online, 1);
-    kit_close(&k);
-}
-
-/* At rest nothing fills the journal. */
-static void the_room_on_a_volume_is_told_when_it_has_changed(void **state)
-{
-    uint64_t applied;
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    kit_pass(&k, 90000);
-    applied = k.sh->replica.applied;
-    kit_end(&k, kit_find(&k, "monitor"), 0, "size_bytes: 10\nfree_bytes: 5\n");
-    assert_int_equal(k.sh->replica.applied, applied);
-    kit_pass(&k, 90000);
-    kit_end(&k, kit_find(&k, "monitor"), 0, "size_bytes: 10\nfree_bytes: 4\n");
-    assert_int_equal(volume(&k)->free_bytes, 4);
-    kit_close(&k);
-}
-
-/* Of 1000 GiB: far from the end some gigabytes are no news, near it 200 MiB are. */
-static void near_its_end_a_volume_tells_more(void **state)
-{
-    static const struct {
-        unsigned mib;
-        bool told;
-    } looks[] = {{10300, true}, {10250, false}, {10200, true}, {10250, false}, {9500, true},
-                 {300, true},   {200, false},   {100, true},   {0, false},     {20000, true}};
-    unsigned known = 0;
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    for (unsigned i = 0; i < sizeof looks / sizeof looks[0]; i++) {
-        char text[80];
-
-        (void)snprintf(text, sizeof text, "size_bytes: %llu\nfree_bytes: %llu\n", 1000ULL << 30,
-                       (unsigned long long)looks[i].mib << 20);
-        kit_pass(&k, 90000);
-        kit_end(&k, kit_find(&k, "monitor"), 0, text);
-        known = looks[i].told ? looks[i].mib : known;
-        assert_int_equal(volume(&k)->free_bytes >> 20, known);
-    }
-    kit_close(&k);
-}
-
-static void a_start_that_fails_casts_doubt_on_its_volume(void **state)
-{
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 1, "");
-    assert_non_null(kit_find(&k, "monitor"));
-    shell_leave(k.sh); /* and holds up nobody */
-    assert_true(kit_find(&k, "monitor")->cancelled);
-    kit_end(&k, kit_find(&k, "monitor"), 1, "");
-    assert_null(kit_find(&k, "monitor")); /* nor does it look again */
-    kit_close(&k);
 }
 
 /* C3: what an agent that failed has left behind is seen by the inventory, which looks at its lock too. */
@@ -323,8 +189,7 @@ static void how_a_vm_ended_is_asked(void **state)
 
     (void)state;
     for (int i = 0; i < 2; i++) {
-        kit_add_vm(&k);
-        kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+        kit_run_vm(&k);
         shell_look(k.sh);
         kit_pass(&k, 3000);
         r = kit_find(&k, "inventory");
@@ -350,8 +215,7 @@ static void how_a_vm_that_moved_ended_is_asked(void **state)
     struct job *j;
 
     (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    kit_run_vm(&k);
     j = state_add_job(k.sh->replica.st, 9999, JOB_MIGRATE);
     assert_non_null(j);
     j->node = 1;
@@ -501,10 +365,6 @@ static void what_is_in_the_page_cache_is_synced_first(void **state)
     kit_close(&k);
 }
 
-#define MOVED                                                                                                \
-    "moved: vda: /v/a -> /v/b%%\nimage: /v/b%%\nimage: /v/a\nxml: <dom\nxml: ain>%0A%25</domain>\ndisks: "   \
-    "19 bytes\n"
-
 /* L1: that a live migration has brought a VM here is known from its source alone, until this node says so:
  * its next boot would not prove that the VM is gone. */
 static void what_a_migration_has_brought_is_told(void **state)
@@ -514,8 +374,7 @@ static void what_a_migration_has_brought_is_told(void **state)
     struct kit k;
 
     (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    kit_run_vm(&k);
     vm = kit_web(&k);
     kit_take_inventory(&k, RUNS);
     vm->claim[0].arrived = vm->changed;
@@ -524,111 +383,6 @@ static void what_a_migration_has_brought_is_told(void **state)
     index = k.sh->replica.st->index;
     kit_take_inventory(&k, RUNS); /* once is enough */
     assert_int_equal(k.sh->replica.st->index, index);
-    kit_close(&k);
-}
-
-/* A cold start from the image of before a snapshot would lose what was written since. */
-static void a_definition_follows_its_disks(void **state)
-{
-    const struct vm *vm;
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    kit_take_inventory(&k, RUNS); /* no word of it: an agent that does not know */
-    assert_null(kit_find(&k, "disks"));
-    kit_take_inventory(&k, REV("1f"));
-    kit_end(&k, kit_find(&k, "disks"), 1, "");
-    kit_take_inventory(&k, REV("1f")); /* it failed: once more */
-    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
-    kit_take_inventory(&k, REV("1f"));
-    assert_null(kit_find(&k, "disks"));
-    kit_take_inventory(&k, REV("20"));
-    kit_take_inventory(&k, REV("20"));
-    kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
-    assert_null(kit_find(&k, "disks")); /* one at a time */
-    vm = state_vm(shell_state(k.sh), "web");
-    assert_string_equal(vm->xml, "<domain>\n%</domain>");
-    assert_int_equal(vm->disks, 2);
-    assert_string_equal(vm->disk[0], "/v/b%%");
-    kit_take_inventory(&k, REV("20"));
-    assert_null(kit_find(&k, "disks"));
-    /* What ends it tells as well, before its end is known and the VM may start anew. */
-    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
-    kit_end(&k, kit_find(&k, "stop"), 0, "image: /v/c\nxml: <c/>\ndisks: 4 bytes\nstate: absent\n");
-    kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
-    vm = state_vm(shell_state(k.sh), "web");
-    assert_int_equal(vm->claims, 0);
-    assert_string_equal(vm->xml, "<c/>");
-    kit_close(&k);
-}
-
-/* S6: the job's report is not in the state yet, because this node cannot reach the coordinator. */
-static void an_earlier_comparison_does_not_undo_the_report_of_a_job(void **state)
-{
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    kit_take_inventory(&k, REV("1f"));
-    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
-    k.sh->replica.coordinator = 0;
-    kit_end(&k, kit_find(&k, "stop"), 1, "image: /v/c\nxml: <c/>\ndisks: 4 bytes\nstate: running\n");
-    assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<domain/>");
-    kit_end(&k, kit_find(&k, "disks"), 0, MOVED);
-    k.sh->replica.coordinator = 1;
-    kit_pass(&k, 100);
-    assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<c/>");
-    assert_non_null(kit_find(&k, "disks"));
-    kit_close(&k);
-}
-
-/* The agent repeats the disks that it was given, which a job may be moving (S6). */
-static void addresses_keep_the_resources_and_wait_for_jobs(void **state)
-{
-    const struct vm *vm;
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, MOVED "state: running\n");
-    vm = state_vm(shell_state(k.sh), "web");
-    kit_take_inventory(&k, REV("1f"));
-    kit_end(&k, kit_find(&k, "disks"), 0, "assigned: yes\nxml: <a/>\ndisks: 4 bytes\n");
-    assert_string_equal(vm->xml, "<a/>");
-    assert_int_equal(vm->disks, 2);
-    kit_take_inventory(&k, REV("20"));
-    assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
-    kit_end(&k, kit_find(&k, "disks"), 0, "assigned: yes\nxml: <b/>\ndisks: 4 bytes\n");
-    assert_string_equal(vm->xml, "<a/>");
-    kit_close(&k);
-}
-
-static void garbage_is_no_definition(void **state)
-{
-    static const char *const bad[] = {"image: /v/b\nxml: <a>%0</a>\ndisks: 9 bytes\n",
-                                      "image: /v/b\nxml: %00\ndisks: 1 bytes\n",
-                                      "xml: <a/>\ndisks: 4 bytes\n",
-                                      "image: /v/b\nxml: <a/>\n",
-                                      "image: /v/b\nxml: <a/>\ndisks: 5 bytes\n",
-                                      "image: /v/b\ndisks: 5 bytes\n",
-                                      "nothing"};
-    struct kit k;
-
-    (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
-        char rev[] = REV("a0");
-
-        *strstr(rev, "a0") = (char)('1' + (char)i);
-        kit_take_inventory(&k, rev);
-        assert_non_null(kit_find(&k, "disks"));
-        kit_end(&k, kit_find(&k, "disks"), 0, bad[i]);
-        assert_string_equal(state_vm(shell_state(k.sh), "web")->xml, "<domain/>");
-    }
     kit_close(&k);
 }
 
@@ -717,8 +471,7 @@ static void a_forced_stop_asks_no_guest(void **state)
         struct kit_run *r;
         struct kit k;
 
-        kit_add_vm(&k);
-        kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+        kit_run_vm(&k);
         r = kit_stop_web(&k, force ? EVF_FORCE : 0, "stop");
         assert_true((event_get(&r->param, "force") != NULL) == force);
         kit_close(&k);
@@ -756,8 +509,7 @@ static void a_save_whose_agent_was_killed_is_taken_up(void **state)
     struct kit k;
 
     (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    kit_run_vm(&k);
     r = kit_stop_web(&k, EVF_SAVE, "save");
     snprintf(tag, sizeof tag, "%s", event_get(&r->param, "tag"));
     kit_end(&k, r, -1, "");
@@ -778,8 +530,7 @@ static void a_save_that_was_called_off_is_not_taken_up(void **state)
     struct kit k;
 
     (void)state;
-    kit_add_vm(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    kit_run_vm(&k);
     r = kit_stop_web(&k, EVF_SAVE, "save");
     k.sh->runs.first->cancelled = true;
     kit_end(&k, r, -1, "");
@@ -819,8 +570,7 @@ static void a_start_knows_which_nodes_are_off(void **state)
         const char *off;
         struct kit k;
 
-        kit_add_vm(&k);
-        kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+        kit_run_vm(&k);
         assert_null(kit_stop_web(&k, EVF_FORCE, "start"));
         kit_end(&k, kit_find(&k, "stop"), 0, "state: absent\n");
         k.sh->replica.st->node[2] =
@@ -864,13 +614,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_job_runs_once_and_its_state_line_counts),
-        cmocka_unit_test(a_volume_is_made_once),
-        cmocka_unit_test(a_volume_start_holds_late_arrivals),
         cmocka_unit_test(the_table_selects_results_for_the_journal),
-        cmocka_unit_test(a_volume_that_has_died_is_started_anew),
-        cmocka_unit_test(the_room_on_a_volume_is_told_when_it_has_changed),
-        cmocka_unit_test(near_its_end_a_volume_tells_more),
-        cmocka_unit_test(a_start_that_fails_casts_doubt_on_its_volume),
         cmocka_unit_test(after_a_failure_the_inventory_decides),
         cmocka_unit_test(what_has_begun_nothing_leaves_no_claim),
         cmocka_unit_test(how_a_vm_ended_is_asked),
@@ -882,10 +626,6 @@ int main(void)
         cmocka_unit_test(what_is_in_the_page_cache_is_synced_first),
         cmocka_unit_test(a_lock_conflict_is_told),
         cmocka_unit_test(what_a_migration_has_brought_is_told),
-        cmocka_unit_test(a_definition_follows_its_disks),
-        cmocka_unit_test(an_earlier_comparison_does_not_undo_the_report_of_a_job),
-        cmocka_unit_test(addresses_keep_the_resources_and_wait_for_jobs),
-        cmocka_unit_test(garbage_is_no_definition),
         cmocka_unit_test(a_fence_agent_is_told_its_target),
         cmocka_unit_test(a_fence_agent_without_a_target_is_not_begun),
         cmocka_unit_test(a_fence_agent_says_that_it_is_off),

@@ -9,8 +9,6 @@
 #include <cmocka.h>
 
 #include "core/state_edit.h"
-#include "journal/internal.h"
-#include "shell/run/agent_output.h"
 #include "tests/unit/shell_kit.h"
 
 /* The VM 'web' begins to move from this node to node 2. */
@@ -47,9 +45,8 @@ static void a_virsh_change_is_noticed_although_a_migration_has_begun(void **stat
     struct kit k;
 
     (void)state;
-    kit_add_vm(&k);
+    kit_run_vm(&k);
     kit_add_node(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
     kit_take_inventory(&k, REV("1f"));
     kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
     assert_non_null(begin_migration(&k));
@@ -66,9 +63,8 @@ static void a_migration_is_aborted_when_its_target_loses_an_uplink(void **unused
     struct kit k;
 
     (void)unused;
-    kit_add_vm(&k);
+    kit_run_vm(&k);
     kit_add_node(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
     r = begin_migration(&k);
     st = k.sh->replica.st;
     vm = st->vm[0];
@@ -93,9 +89,8 @@ static void migration_ends(bool cancelled)
     struct kit_run *r;
     struct kit k;
 
-    kit_add_vm(&k);
+    kit_run_vm(&k);
     kit_add_node(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
     r = begin_migration(&k);
     assert_string_equal(event_get(&r->param, "migrate_unsafe"), "1"); /* libvirt knows few shared volumes */
     assert_int_equal(r->timeout_ms, 60000);                           /* a large VM takes long */
@@ -136,15 +131,9 @@ static void cancel_ends(struct kit *k, const char *action, const char *inventory
     kit_close(k);
 }
 
-static void run_web(struct kit *k)
-{
-    kit_add_vm(k);
-    kit_end(k, kit_find(k, "start"), 0, "state: running\n");
-}
-
 static void save_and_restore_web(struct kit *k)
 {
-    run_web(k);
+    kit_run_vm(k);
     kit_end(k, kit_stop_web(k, EVF_SAVE, "save"), 0, "state: absent\n");
     assert_int_equal(kit_command(k, EV_CMD_VM_START, "web", NULL, NULL), 0);
 }
@@ -156,10 +145,10 @@ static void a_cancel_interrupts_start_stop_save_and_restore(void **state)
     (void)state;
     kit_add_vm(&k);
     cancel_ends(&k, "start", NOTHING, WANT_STOPPED);
-    run_web(&k);
+    kit_run_vm(&k);
     (void)kit_stop_web(&k, 0, "stop");
     cancel_ends(&k, "stop", RUNS, WANT_RUNNING);
-    run_web(&k);
+    kit_run_vm(&k);
     (void)kit_stop_web(&k, EVF_SAVE, "save");
     cancel_ends(&k, "save", RUNS, WANT_RUNNING);
     save_and_restore_web(&k);
@@ -180,11 +169,11 @@ static void a_cancel_awaits_what_cannot_be_undone(void **state)
     struct kit k;
 
     (void)state;
-    run_web(&k);
+    kit_run_vm(&k);
     (void)kit_stop_web(&k, EVF_FORCE, "stop");
     cancel_awaits(&k, "stop");
 
-    run_web(&k);
+    kit_run_vm(&k);
     (void)kit_stop_web(&k, 0, "stop");
     state_op(k.sh->replica.st, k.answer_op)->recovery = true; /* no operator wanted it */
     cancel_awaits(&k, "stop");
@@ -193,7 +182,7 @@ static void a_cancel_awaits_what_cannot_be_undone(void **state)
     kit_web(&k)->saved.tag = 0; /* the save's result was lost with its node */
     cancel_awaits(&k, "restore");
 
-    run_web(&k);
+    kit_run_vm(&k);
     kit_add_node(&k);
     r = begin_migration(&k);
     progress_record_migration_step(&k.sh->progress, 9998, "the rest follows (post-copy): it is busy");
@@ -215,7 +204,7 @@ static void only_new_figures_are_progress(void **state)
     int64_t first;
 
     (void)state;
-    run_web(&k);
+    kit_run_vm(&k);
     r = kit_stop_web(&k, EVF_SAVE, "save");
     assert_int_equal(shell_progress_time(k.sh, k.answer_op), 0);
     shell_run_line(k.sh, r->id, line);
@@ -238,9 +227,8 @@ static void a_migration_knows_its_way(void **state)
         struct kit_run *r;
         struct kit k;
 
-        kit_add_vm(&k);
+        kit_run_vm(&k);
         kit_add_node(&k);
-        kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
         k.sh->base.cfg.migration_uri = own ? "test://%s/" : "";
         snprintf(k.sh->replica.st->node[2].address, ADDRESS_SIZE, "10.0.0.2,10.1.0.2");
         r = begin_migration(&k);
@@ -295,9 +283,8 @@ static void a_migration_checks_the_images_of_its_vm(void **state)
     struct kit k;
 
     (void)state;
-    kit_add_vm(&k);
+    kit_run_vm(&k);
     kit_add_node(&k);
-    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
     r = begin_migration(&k);
     assert_non_null(event_get(&r->param, "image_check"));
     assert_string_equal(event_get(&r->param, "image_check"), "guard"); /* D11 */
