@@ -177,7 +177,7 @@ static int collect_package_lists_from_hosts(const struct update *u)
             return cli_refuse(u->c, RC_TIMED_OUT, NULL,
                               "cannot plan the update: timed out listing the packages");
         }
-        cli_note(u->c, "waiting for %u hosts to list their packages", pending);
+        cli_note(u->c, "waiting for the list of packages from %u host%s", pending, pending == 1 ? "" : "s");
     }
     return all.n > 0 ? cli_fail_errs(u->c, &all, "cannot plan the update") : 0;
 }

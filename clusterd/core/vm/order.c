@@ -499,9 +499,9 @@ bool order_note_why_start_waits(struct decide *d, const struct vm *vm)
                     "within 20 s is %u (start_latency_ms)",
                     v->name, duration_text(v->latency_ms).text, order_volume_start_limit(d->s, v));
     } else if (v != NULL) {
-        decide_note(
-            d, "the start is queued because %u VMs are already starting from volume '%s' (starts_per_volume)",
-            v->booting, v->name);
+        decide_note(d,
+                    "the start is queued because %u %s already starting from volume '%s' (starts_per_volume)",
+                    v->booting, v->booting == 1 ? "VM is" : "VMs are", v->name);
     }
     return first != NULL || v != NULL;
 }
