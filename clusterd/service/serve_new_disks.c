@@ -151,8 +151,8 @@ static const struct volume *choose_home_volume(struct call *c, const struct volu
                       "verified (D6)",
                       lvm_lock_volume(c->view.s, v)->name);
         err_hint(c->err,
-                 "locks are verified automatically, but never on GlusterFS; to check: "
-                 "clusterctl volume show %s",
+                 "if a node or the volume has just come online, try again in a few seconds; locks are never "
+                 "verified on GlusterFS; to check: clusterctl volume show %s",
                  lvm_lock_volume(c->view.s, v)->name);
         return NULL;
     }

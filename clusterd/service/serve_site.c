@@ -89,20 +89,17 @@ static int check_locks_are_verified(struct call *c, const struct volume *v)
     if (arg_text(c, "peer") != NULL && (nodes & v->unproven) == 0) {
         return 0;
     }
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if ((nodes & NODE_BIT(id)) != 0 && (nodes & ~NODE_BIT(id) & ~v->proven[id]) != 0) {
-            (void)err_set(c->err, RC_REFUSED,
-                          "replicas on LVM need working file locks, but those of volume '%s' are not "
-                          "verified (D6)",
-                          v->name);
-            err_hint(c->err,
-                     "wait until the locks are verified (clusterctl volume show %s), or choose another "
-                     "directory volume with --index-volume",
-                     v->name);
-            return RC_REFUSED;
-        }
+    if (nodes == 0 || volume_locks_verified(v, nodes)) {
+        return 0;
     }
-    return 0;
+    (void)err_set(c->err, RC_REFUSED,
+                  "replicas on LVM need working file locks, but those of volume '%s' are not verified (D6)",
+                  v->name);
+    err_hint(c->err,
+             "wait until the locks are verified (clusterctl volume show %s), or choose another directory "
+             "volume with --index-volume",
+             v->name);
+    return RC_REFUSED;
 }
 
 /* If the replicas are to be stored on LVM or Ceph, completes the event with their index volume. */

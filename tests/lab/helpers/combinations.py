@@ -359,6 +359,10 @@ class Site(Cluster):
         for host in self.lab.hosts:
             self.keep_tools(host)
         self.ctl("volume", "add", "lvm", "--type", "device", "--source", self.pool.source)
+        self.wait_for_locks()
+
+    def wait_for_locks(self):
+        """No logical volume is created until the locks are verified, also after a node has rebooted (D6)."""
         wait_until("the locks are verified", lambda: self.ctl("volume", "show", "vol1")["locks_proven"], 60)
 
     def keep_tools(self, host):
@@ -391,6 +395,8 @@ class Site(Cluster):
         self.wait_nodes("online", deadline_s=120)
         wait_until("the volumes are online", lambda: all(host.name in one["nodes"] for one in self.status()["volumes"]
                                                          if one["name"] != exclusive.NAME), 60)
+        if self.pool:
+            self.wait_for_locks()
 
     def roots(self):
         """{a volume's path: where this machine sees it}"""
