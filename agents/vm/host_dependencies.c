@@ -248,14 +248,9 @@ static bool is_on_volume_path(const struct dependency_check *l, const char *path
  * The cluster knows that already, and only a node with the mount can check the file. */
 static bool is_on_unmounted_volume(const struct dependency_check *l, const char *path)
 {
-    size_t dir = strlen(l->mounts.volumes);
     char volume[PATH_MAX];
 
-    if (!is_on_volume_path(l, path)) {
-        return false;
-    }
-    (void)snprintf(volume, sizeof volume, "%.*s", (int)(dir + 1 + strcspn(path + dir + 1, "/")), path);
-    return mounts_at(volume) == 0;
+    return volume_mount_point_of(l->mounts.volumes, path, volume) && mounts_at(volume) == 0;
 }
 
 /* Calls realpath(). Retries after refreshing the NFS cache, because another host may have just created the

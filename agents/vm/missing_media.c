@@ -14,6 +14,7 @@
 #include "domain/xml_read.h"
 #include "domain/xpath.h"
 #include "volume/mounts.h"
+#include "volume/volume.h"
 
 #define X(text) ((const xmlChar *)(text))
 
@@ -40,17 +41,14 @@ static bool is_absent_without_links(const char *path, size_t volume_length)
 
 bool volume_lacks_file(const char *volume_dir, const char *path)
 {
-    const size_t prefix = strlen(volume_dir);
-    size_t length;
     char volume[PATH_MAX], marker[PATH_MAX];
 
-    if (strncmp(path, volume_dir, prefix) != 0 || path[prefix] != '/' || access(path, F_OK) == 0) {
+    if (!volume_mount_point_of(volume_dir, path, volume) || access(path, F_OK) == 0) {
         return false;
     }
-    length = prefix + 1 + strcspn(path + prefix + 1, "/");
-    (void)snprintf(volume, sizeof volume, "%.*s", (int)length, path);
     (void)snprintf(marker, sizeof marker, "%.4000s/.clusterd", volume);
-    return mounts_at(volume) == 1 && is_absent_without_links(path, length) && access(marker, F_OK) == 0;
+    return mounts_at(volume) == 1 && is_absent_without_links(path, strlen(volume)) &&
+           access(marker, F_OK) == 0;
 }
 
 /* Without its data, cloud-init resets the guest's host keys and network. A deleted image has no label to

@@ -156,3 +156,14 @@ bool mount_table_map_path_to_volume(const struct volume_mounts *s, const char *p
     }
     return false;
 }
+
+bool volume_mount_point_of(const char *volume_dir, const char *path, char mount_point[PATH_MAX])
+{
+    const size_t prefix = strlen(volume_dir);
+
+    if (prefix == 0 || strncmp(path, volume_dir, prefix) != 0 || path[prefix] != '/') {
+        return false;
+    }
+    (void)snprintf(mount_point, PATH_MAX, "%.*s", (int)(prefix + 1 + strcspn(path + prefix + 1, "/")), path);
+    return true;
+}

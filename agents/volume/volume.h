@@ -61,5 +61,7 @@ const struct mount_entry *mount_table_find_same_device(const struct mount_table 
  */
 bool mount_table_map_path_to_volume(const struct volume_mounts *s, const char *path,
                                     char path_on_volume[PATH_MAX]);
+/* Writes VOLUME_DIR/NAME if the path begins with that, and otherwise returns false. Follows no links. */
+bool volume_mount_point_of(const char *volume_dir, const char *path, char mount_point[PATH_MAX]);
 
 #endif

@@ -16,6 +16,7 @@
 #include "base/files.h"
 #include "common/rc.h"
 #include "agents/disk/image.h"
+#include "agents/vm/host_checks.h"
 #include "agents/vm/host_dependencies.h"
 #include "agents/vm/missing_media.h"
 #include "common/image_list.h"
@@ -151,6 +152,30 @@ static void files_on_an_unmounted_volume_are_not_reported_missing(void **unused)
     check_dependencies_with_volumes(
         DOMAIN("<serial type='file'><source path='$H/lun/logs/console'/></serial>"), host);
     assert_mentions(found.lacks, "");
+}
+
+static bool is_host_unfit(const char *definition, const char *volume_dir)
+{
+    char xml[4096], why[HOST_CHECK_SIZE];
+    struct err e = ERR_INIT;
+    struct domain d;
+
+    expand_directories(definition, xml, sizeof xml);
+    assert_int_equal(setenv("OCF_RESKEY_volume_dir", volume_dir, 1), 0);
+    assert_int_equal(domain_load(xml, strlen(xml), "test", &d, &e), RC_OK);
+    assert_int_equal(host_checks_run(&d, HOST_UNFIT, "", why, &e), RC_OK);
+    domain_fini(&d);
+    return why[0] != '\0';
+}
+
+#define SHARE(path) "<filesystem><source dir='" path "'/></filesystem>"
+
+static void a_host_is_fit_although_the_exclusive_volume_of_the_vm_is_mounted_elsewhere(void **unused)
+{
+    (void)unused;
+    assert_false(is_host_unfit(DOMAIN(DISK("raw", "$H/lun/disk") SHARE("$H/lun/share")), host));
+    assert_true(is_host_unfit(DOMAIN(DISK("raw", "$H/lun/disk") SHARE("$H/lun2/share")), host));
+    assert_true(is_host_unfit(DOMAIN(DISK("raw", "$V/disk") SHARE("$V/absent")), "/dev"));
 }
 
 static void host_local_backing_files_are_found_at_any_depth(void **unused)
@@ -422,6 +447,7 @@ int main(void)
         cmocka_unit_test(the_target_of_a_symlink_decides_whether_a_disk_is_host_local),
         cmocka_unit_test(only_a_read_only_disk_can_be_declared_to_differ_between_hosts),
         cmocka_unit_test(files_on_an_unmounted_volume_are_not_reported_missing),
+        cmocka_unit_test(a_host_is_fit_although_the_exclusive_volume_of_the_vm_is_mounted_elsewhere),
         cmocka_unit_test(a_placeholder_file_in_a_mount_point_is_not_mistaken_for_a_host_local_disk),
         cmocka_unit_test(missing_fw_cfg_and_acpi_table_files_of_a_vm_are_reported),
         cmocka_unit_test(a_host_reports_its_machine_types_and_hardware),
