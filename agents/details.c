@@ -23,7 +23,6 @@
 
 #define INPUT_MAX       (4u << 20)
 #define ANSWER_S        1
-#define SPARE_MS        300
 #define STATS_MAX_AGE_S 300
 
 /* ---- the guest ---- */
@@ -139,7 +138,7 @@ static int print_all_vms(void)
 
 static int run_details_action(struct action *a)
 {
-    int rc = bounded_print(print_all_vms, ocf_left_ms() - SPARE_MS);
+    int rc = bounded_print(print_all_vms);
 
     (void)a;
     return rc <= OCF_SUCCESS ? OCF_SUCCESS

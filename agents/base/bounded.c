@@ -18,8 +18,9 @@
 #include "common/file_io.h"
 #include "common/units.h"
 
-#define ASK_MAX (4u << 20)
-#define KILL_MS 50
+#define ASK_MAX  (4u << 20)
+#define KILL_MS  50
+#define PRINT_MS 300 /* to print a child's output before the deadline */
 
 static volatile sig_atomic_t cancelled;
 static volatile sig_atomic_t forward_to;
@@ -290,10 +291,10 @@ int bounded_ask(int (*fn)(void), long ms, struct buf *out)
     return bounded_begin(&c, fn, ms) ? bounded_end(&c, out) : -1;
 }
 
-int bounded_print(int (*fn)(void), long ms)
+int bounded_print(int (*fn)(void))
 {
     CLEANUP(buf_fini) struct buf output = BUF_INIT;
-    const int rc = bounded_ask(fn, ms, &output);
+    const int rc = bounded_ask(fn, ocf_left_ms() - PRINT_MS, &output);
 
     ocf_pass_on(&output);
     return rc;

@@ -53,8 +53,9 @@ bool bounded_cancelled(void);
  * when it did not end in time or died; out then has what it had written. At most 4 MiB.
  */
 int bounded_ask(int (*fn)(void), long ms, struct buf *out);
-/* The same, but writes what the child has printed to standard output, even if it did not end in time. */
-int bounded_print(int (*fn)(void), long ms);
+/* The same, until just before the action's deadline. Writes what the child has printed to standard output,
+ * even if it did not end in time. */
+int bounded_print(int (*fn)(void));
 
 /*
  * A child speaks through pipes of ours: one that hangs in the kernel keeps whatever it has open, and whoever

@@ -25,9 +25,8 @@
 #include "vm/cause.h"
 #include "vm/guest_exec.h"
 
-#define THREADS  16
-#define SPARE_MS 300
-#define POLL_MS  100
+#define THREADS 16
+#define POLL_MS 100
 /* A booting guest may drop packets. Waiting for it would delay the results of the other guests. */
 #define BOOT_CONNECT_MS 400
 
@@ -481,7 +480,7 @@ static int probe_all_applications(void)
 static int run_application_checks(struct action *a)
 {
     (void)a;
-    (void)bounded_print(probe_all_applications, ocf_left_ms() - SPARE_MS);
+    (void)bounded_print(probe_all_applications);
     return OCF_SUCCESS;
 }
 

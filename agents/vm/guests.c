@@ -15,7 +15,6 @@
 
 #define PING_THREADS 5
 #define ANSWER_S     5
-#define SPARE_MS     300
 
 struct ping_queue {
     const char *at; /* the unprocessed part of the UUID list */
@@ -170,7 +169,7 @@ static int ping_all_guests(void)
 
 static int run_ping_guests_action(struct action *a)
 {
-    int rc = bounded_print(ping_all_guests, ocf_left_ms() - SPARE_MS);
+    int rc = bounded_print(ping_all_guests);
 
     (void)a;
     return rc == OCF_SUCCESS || rc < 0

@@ -17,7 +17,6 @@
 #include "vm/offers.h"
 
 #define LINE_SIZE 800 /* clusterd cuts longer lines */
-#define SPARE_MS  300
 #define MODELS    CPU_USABLE_MODELS "[not(@deprecated='yes')]"
 
 struct host {
@@ -223,7 +222,7 @@ static int print_host_and_vm_cpu_report(void)
 
 static int run_report_cpus_action(struct action *a)
 {
-    int rc = bounded_print(print_host_and_vm_cpu_report, ocf_left_ms() - SPARE_MS);
+    int rc = bounded_print(print_host_and_vm_cpu_report);
 
     (void)a;
     if (rc >= 0) {
