@@ -243,7 +243,7 @@ static void a_definition_follows_its_disks(void **state)
     assert_string_equal(vm->disk[0], "/v/b%%");
     kit_take_inventory(&k, REV("20"));
     assert_null(kit_find(&k, "disks"));
-    /* What ends it tells as well, before its end is known and the VM may start anew. */
+    /* A stop also reports the disks, before the VM can start again. */
     assert_int_equal(kit_command(&k, EV_CMD_VM_STOP, "web", NULL, NULL), 0);
     kit_end(&k, kit_find(&k, "stop"), 0, "image: /v/c\nxml: <c/>\ndisks: 4 bytes\nstate: absent\n");
     kit_end(&k, kit_find(&k, "inventory"), 0, NOTHING);
