@@ -11,17 +11,24 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/ocf.h"
 #include "common/cleanup.h"
 #include "domain/needs.h"
 #include "vm/host_query.h"
+#include "vm/missing_media.h"
 
 /* ---- paths ---- */
+
+static bool is_missing(const struct host_query *q, const char *path)
+{
+    return !host_query_path_exists(q, path) && !volume_will_be_mounted_for(q->d, ocf_get("volume_dir"), path);
+}
 
 void check_path_exists(struct host_query *q)
 {
     g_autofree char *path = g_strconcat(q->argument != NULL ? q->argument : "", q->value, NULL);
 
-    if (path[0] == '/' && !host_query_path_exists(q, path)) {
+    if (path[0] == '/' && is_missing(q, path)) {
         host_query_fail(q, "does not exist");
     }
 }
@@ -30,7 +37,7 @@ static bool lacks_parent(const struct host_query *q, const char *path)
 {
     g_autofree char *parent = g_path_get_dirname(path);
 
-    return path[0] == '/' && !need_path_is_libvirt_runtime(path) && !host_query_path_exists(q, parent);
+    return path[0] == '/' && !need_path_is_libvirt_runtime(path) && is_missing(q, parent);
 }
 
 void check_parent_exists(struct host_query *q)
@@ -46,7 +53,7 @@ void check_socket_in_address_exists(struct host_query *q)
     const char *slash = strchr(q->value, '/');
     g_autofree char *path = slash != NULL ? g_strndup(slash, strcspn(slash, ",; ")) : NULL;
 
-    if (path != NULL && strstr(q->value, "abstract=") == NULL && !host_query_path_exists(q, path)) {
+    if (path != NULL && strstr(q->value, "abstract=") == NULL && is_missing(q, path)) {
         host_query_fail(q, "names a socket that does not exist");
     }
 }

@@ -3,15 +3,12 @@
 #include <glib.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/ocf.h"
 #include "common/rc.h"
 #include "domain/xpath.h"
 #include "vm/host_query.h"
-#include "volume/mounts.h"
-#include "volume/volume.h"
 
 #define DEVICES "/domain/devices/"
 #define NIC     DEVICES "interface"
@@ -135,30 +132,11 @@ virConnectPtr host_query_connect(struct host_query *q)
     return q->conn;
 }
 
-/* A node mounts the volumes of a VM's disks before it runs the VM. It cannot look into an exclusive volume
- * until then (D5). */
-static bool is_on_unmounted_disk_volume(const struct domain *d, const char *path)
-{
-    const char *volume_dir = ocf_get("volume_dir");
-    char volume[PATH_MAX], other[PATH_MAX];
-
-    if (!volume_mount_point_of(volume_dir, path, volume)) {
-        return false;
-    }
-    for (size_t i = 0; i < d->n_disks; i++) {
-        if (volume_mount_point_of(volume_dir, d->disks[i].source, other) && strcmp(other, volume) == 0) {
-            mounts_resolve(volume, other, sizeof other);
-            return mounts_at(other) == 0;
-        }
-    }
-    return false;
-}
-
 bool host_query_path_exists(const struct host_query *q, const char *path)
 {
     g_autofree char *full = g_strconcat(q->root, path, NULL);
 
-    return access(full, F_OK) == 0 || is_on_unmounted_disk_volume(q->d, path);
+    return access(full, F_OK) == 0;
 }
 
 static void run_check(const struct host_check *check, struct host_query *q)

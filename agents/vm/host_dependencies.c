@@ -26,7 +26,6 @@
 #include "volume/disk_id.h"
 #include "volume/drbd.h"
 #include "volume/lvm.h"
-#include "volume/mounts.h"
 #include "volume/server.h"
 #include "volume/volume.h"
 #include "domain/warn.h"
@@ -36,6 +35,7 @@
 #define SUMS_MAX  (1u << 20)
 
 struct dependency_check {
+    const struct domain *domain;
     struct host_dependencies *out;
     struct volume_mounts mounts;
     struct buf known, used; /* old and new checksum cache: lines "DEV INODE SIZE MTIME CTIME SUM" */
@@ -239,18 +239,16 @@ static int check_backing_files(struct dependency_check *l, const struct domain_n
 
 static bool is_on_volume_path(const struct dependency_check *l, const char *path)
 {
-    size_t dir = strlen(l->mounts.volumes);
-
-    return strncmp(path, l->mounts.volumes, dir) == 0 && path[dir] == '/';
-}
-
-/* Returns true if the path is on a volume that is not mounted here, for example a single-node volume (D5).
- * The cluster knows that already, and only a node with the mount can check the file. */
-static bool is_on_unmounted_volume(const struct dependency_check *l, const char *path)
-{
     char volume[PATH_MAX];
 
-    return volume_mount_point_of(l->mounts.volumes, path, volume) && mounts_at(volume) == 0;
+    return volume_mount_point_of(l->mounts.volumes, path, volume);
+}
+
+/* The cluster tracks the volume of each image, including backing files, but not those of other files. */
+static bool awaits_mount(const struct dependency_check *l, const struct domain_need *need, const char *path)
+{
+    return need->kind == NEED_IMAGE ? volume_is_unmounted(l->mounts.volumes, path)
+                                    : volume_will_be_mounted_for(l->domain, l->mounts.volumes, path);
 }
 
 /* Calls realpath(). Retries after refreshing the NFS cache, because another host may have just created the
@@ -302,7 +300,7 @@ static int check_file_dependency(struct dependency_check *l, const struct domain
         if (l->backing->given != NULL && writable && volume_lacks_file(l->mounts.volumes, path)) {
             return RC_OK; /* the VM's own node reports that, and knows when the data is rescued (D11) */
         }
-        if (!need->optional && !is_on_unmounted_volume(l, path)) {
+        if (!need->optional && !awaits_mount(l, need, path)) {
             l->out->lacks_on_volume |= l->out->lacks[0] == '\0' && volume_lacks_file(l->mounts.volumes, path);
             record_missing_file(l, need, path);
         }
@@ -466,7 +464,7 @@ static int check_dependency(struct dependency_check *l, const struct domain_need
     if (need->kind == NEED_FILE) {
         return check_file_dependency(l, need, need->name, "raw", false, 0);
     }
-    why = need->optional || is_on_unmounted_volume(l, need->name) ? NULL : why_dependency_unavailable(need);
+    why = need->optional || awaits_mount(l, need, need->name) ? NULL : why_dependency_unavailable(need);
     if (why != NULL) {
         record_missing_dependency(l, need, need->name, why);
     }
@@ -477,7 +475,8 @@ int host_dependencies_check(const struct domain_needs *needs, const char *volume
                             const char *checksum_cache_path, int qemu_pid, struct host_backing *backing,
                             struct host_dependencies *out, struct err *e)
 {
-    struct dependency_check l = {.out = out, .running = qemu_pid, .backing = backing, .e = e};
+    struct dependency_check l = {
+        .domain = needs->domain, .out = out, .running = qemu_pid, .backing = backing, .e = e};
     int rc = volume_mounts_read(&l.mounts, volume_dir);
 
     memset(out, 0, sizeof *out);

@@ -26,7 +26,6 @@ typedef void host_check_fn(struct host_query *q);
 void host_query_fail(struct host_query *q, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Returns a read-only connection, which q owns, or NULL after setting q->rc. */
 virConnectPtr host_query_connect(struct host_query *q);
-/* Also true for a path on a volume that will be mounted for the VM's disks. */
 bool host_query_path_exists(const struct host_query *q, const char *path);
 
 /* ---- check_libvirt.c ---- */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/files.h"
+#include "common/mount_table.h"
 #include "common/rc.h"
 #include "domain/xml_edit.h"
 #include "domain/spec.h"
@@ -49,6 +50,30 @@ bool volume_lacks_file(const char *volume_dir, const char *path)
     (void)snprintf(marker, sizeof marker, "%.4000s/.clusterd", volume);
     return mounts_at(volume) == 1 && is_absent_without_links(path, strlen(volume)) &&
            access(marker, F_OK) == 0;
+}
+
+bool volume_is_unmounted(const char *volume_dir, const char *path)
+{
+    char volume[PATH_MAX], real[PATH_MAX];
+
+    if (!volume_mount_point_of(volume_dir, path, volume)) {
+        return false;
+    }
+    mounts_resolve(volume, real, sizeof real);
+    return mounts_at(real) == 0;
+}
+
+bool volume_will_be_mounted_for(const struct domain *d, const char *volume_dir, const char *path)
+{
+    char volume[PATH_MAX];
+
+    for (size_t i = 0; i < d->n_disks; i++) {
+        if (volume_mount_point_of(volume_dir, d->disks[i].source, volume) &&
+            path_below_directory(path, volume) != NULL) {
+            return volume_is_unmounted(volume_dir, path);
+        }
+    }
+    return false;
 }
 
 /* Without its data, cloud-init resets the guest's host keys and network. A deleted image has no label to

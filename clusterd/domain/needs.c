@@ -426,7 +426,7 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
     struct needs_collector t = {d, out, false};
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", d->tidy);
 
-    *out = (struct domain_needs){.n = 0};
+    *out = (struct domain_needs){.domain = d};
     out->blocker = domain_find_migration_blocker(d);
     out->fixed = domain_why_disk_format_blocks_migration(d);
     for (size_t i = 0; i < d->n_disks && out->fixed == NULL; i++) { /* G2 */

@@ -43,6 +43,7 @@ struct domain_need {
 
 /* All strings are borrowed from the domain. */
 struct domain_needs {
+    const struct domain *domain;
     struct domain_need *v; /* owned */
     size_t n;
     const char *fixed;   /* which disk or host device prevents live migration and saving, or NULL */

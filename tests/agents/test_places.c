@@ -146,12 +146,15 @@ static void only_a_read_only_disk_can_be_declared_to_differ_between_hosts(void *
     assert_mentions(found.own, "backing file '$H/m'");
 }
 
-static void files_on_an_unmounted_volume_are_not_reported_missing(void **unused)
+#define SERIAL(path) "<serial type='file'><source path='" path "'/></serial>"
+
+static void a_file_on_an_unmounted_volume_is_missing_unless_a_disk_is_there_too(void **unused)
 {
     (void)unused;
-    check_dependencies_with_volumes(
-        DOMAIN("<serial type='file'><source path='$H/lun/logs/console'/></serial>"), host);
+    check_dependencies_with_volumes(DOMAIN(DISK("raw", "$H/lun/disk") SERIAL("$H/lun/logs/console")), host);
     assert_mentions(found.lacks, "");
+    check_dependencies_with_volumes(DOMAIN(DISK("raw", "$H/lun/disk") SERIAL("$H/lun2/logs/console")), host);
+    assert_mentions(found.lacks, "'$H/lun2/logs/console' has no parent directory");
 }
 
 static bool is_host_unfit(const char *definition, const char *volume_dir)
@@ -164,6 +167,7 @@ static bool is_host_unfit(const char *definition, const char *volume_dir)
     assert_int_equal(setenv("OCF_RESKEY_volume_dir", volume_dir, 1), 0);
     assert_int_equal(domain_load(xml, strlen(xml), "test", &d, &e), RC_OK);
     assert_int_equal(host_checks_run(&d, HOST_UNFIT, "", why, &e), RC_OK);
+    assert_int_equal(unsetenv("OCF_RESKEY_volume_dir"), 0);
     domain_fini(&d);
     return why[0] != '\0';
 }
@@ -446,7 +450,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_target_of_a_symlink_decides_whether_a_disk_is_host_local),
         cmocka_unit_test(only_a_read_only_disk_can_be_declared_to_differ_between_hosts),
-        cmocka_unit_test(files_on_an_unmounted_volume_are_not_reported_missing),
+        cmocka_unit_test(a_file_on_an_unmounted_volume_is_missing_unless_a_disk_is_there_too),
         cmocka_unit_test(a_host_is_fit_although_the_exclusive_volume_of_the_vm_is_mounted_elsewhere),
         cmocka_unit_test(a_placeholder_file_in_a_mount_point_is_not_mistaken_for_a_host_local_disk),
         cmocka_unit_test(missing_fw_cfg_and_acpi_table_files_of_a_vm_are_reported),
