@@ -11,7 +11,14 @@
 #define KILL_US   (2 * SECOND) /* time to find and kill the VMs */
 #define SAVED_US  SECOND       /* the record of the last contact is at most this old */
 
-enum voters { ALL_HOSTS, WITH_OWN_JOURNAL, WITH_RUNNING_DAEMON };
+enum voters { ALL_HOSTS, WITH_OWN_JOURNAL, ABLE_TO_ANSWER };
+
+/* A voter answers a coordinator only after it has stored the term. */
+static bool is_able_to_answer(const struct host *h)
+{
+    return h->sh != NULL && !h->paused && !h->daemon_paused &&
+           (jstore_promised(h->sh->replica.j) || !jdisk_write_is_late(h->sh->replica.j));
+}
 
 /* The votes of such hosts in the ring of `h`, without the witness's. */
 static unsigned votes_in_ring(const struct journal_members *m, const struct host *h, enum voters which)
@@ -22,7 +29,7 @@ static unsigned votes_in_ring(const struct journal_members *m, const struct host
         const struct host *voter = m->v[i].kind == JOURNAL_NODE ? &sim.hosts[m->v[i].node - 1] : NULL;
 
         if (voter == NULL || voter->net.ring != h->net.ring ||
-            (which == WITH_RUNNING_DAEMON && (voter->sh == NULL || voter->paused || voter->daemon_paused)) ||
+            (which == ABLE_TO_ANSWER && !is_able_to_answer(voter)) ||
             (which == WITH_OWN_JOURNAL && voter->disk.incarnation != m->v[i].incarnation)) {
             continue;
         }
@@ -141,13 +148,13 @@ static bool knows_nobody(const struct host *h)
     return h->sh != NULL && h->sh->persist.error[0] != '\0' && journal_members(h->sh->replica.j)->n == 0;
 }
 
-/* Without the witness, the daemons in its ring are no majority, and one I/O can outlast a lease. */
-static bool depends_on_slow_witness(const struct host *h)
+/* A slow witness does not count, because one I/O can outlast a lease. */
+static bool majority_is_able_to_answer(const struct host *h)
 {
     const struct journal_members *m = journal_members(h->sh->replica.j);
+    unsigned witness = sim.witness.slow_until > sim.now ? 0 : lun_votes(h);
 
-    return sim.witness.slow_until > sim.now &&
-           2 * votes_in_ring(m, h, WITH_RUNNING_DAEMON) <= jvoters_votes(m);
+    return 2 * (votes_in_ring(m, h, ABLE_TO_ANSWER) + witness) > jvoters_votes(m);
 }
 
 static void note_served(struct host *h)
@@ -158,7 +165,7 @@ static void note_served(struct host *h)
 
     h->served_at = !all_well ? 0 : h->served_at != 0 ? h->served_at : sim.now;
     if (!all_well || h->daemon_paused || h->paused || !host_is_answerable(h) || !served(h) ||
-        (h->sh != NULL && depends_on_slow_witness(h))) {
+        (h->sh != NULL && !majority_is_able_to_answer(h))) {
         h->lease.answerable_at = 0;
     } else if (h->lease.answerable_at == 0) {
         h->lease.answerable_at = sim.now;
