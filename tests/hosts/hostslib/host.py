@@ -165,7 +165,8 @@ OWN_DISK = "256M"  # an empty one, /dev/vdb
 NO_CMPXCHG16B = "clearcpuid=cx16"
 # These CPU features, address space randomization and the zeroing of allocations are expensive to emulate.
 DEFAULT_CPU = "max,la57=off,erms=off,fsrm=off,smap=off,pku=off,pks=off,pclmulqdq=off"
-FASTER_KERNEL = "mitigations=off norandmaps init_on_alloc=0"
+# The self-tests of ciphers take minutes, after which udev gives up and never loads KVM.
+FASTER_KERNEL = "mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests"
 
 
 class Machine(Host):
