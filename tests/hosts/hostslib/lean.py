@@ -6,6 +6,7 @@ UNUSED = ["apparmor.service", "apt-daily.timer", "apt-daily-upgrade.timer", "blk
           "multipathd.service", "multipathd.socket", "open-iscsi.service", "rtslib-fb-targetctl.service"]
 UNUSED_ON_NODES = [*UNUSED, "nfs-server.service", "nfs-blkmap.service", "nfsdcld.service"]
 UNUSED_ON_STORAGE = [*UNUSED, "corosync.service", "libvirtd.service", "libvirt-guests.service"]
+ONLY_NFS = {"node1": {"masked": UNUSED_ON_NODES}, "node2": {"masked": UNUSED_ON_NODES}, "storage": {"masked": UNUSED}}
 # A reload of systemd takes an emulated host a long time, and libvirtd must not exit when it is idle.
 FASTER = ("rm -f /etc/init.d/* /usr/lib/systemd/system-generators/systemd-{ssh,sysv,gpt-auto,tpm2}-generator && "
           "echo LIBVIRTD_ARGS= >>/etc/default/libvirtd")
